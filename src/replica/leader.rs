@@ -1,6 +1,6 @@
 //! A leader's view of its followers: the high watermark and the in-sync replicas follow from it.
 
-use super::Assignment;
+use super::{Assignment, IsrAnswer, IsrChange};
 use crate::base::{LeaderEpoch, Offset, Protection};
 
 /// The configs that decide when a replica is in sync.
@@ -44,26 +44,6 @@ pub struct ReplicaFetch {
 /// The sender of a fetch has no replica of the partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NotAReplica;
-
-/// A change of the in-sync replicas that the leader asks the controller for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct IsrChange {
-    pub leader_epoch: LeaderEpoch,
-    pub partition_epoch: i32,
-    /// The new in-sync replicas, each with its broker epoch; -1 if unknown.
-    pub isr: Vec<(i32, i64)>,
-}
-
-/// The controller's answer to an [`IsrChange`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum IsrAnswer {
-    /// The in-sync replicas are now these.
-    Changed { isr: Vec<i32>, partition_epoch: i32 },
-    /// Nothing has changed, and the leader may ask again.
-    Refused,
-    /// The controller knows a newer state, which will arrive with the metadata.
-    Outdated,
-}
 
 /// A follower, as its leader sees it.
 #[derive(Clone, Debug)]

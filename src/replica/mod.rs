@@ -10,6 +10,7 @@ mod append;
 mod assignment;
 mod follower;
 mod future;
+mod isr_change;
 mod leader;
 mod quota;
 #[cfg(test)]
@@ -19,9 +20,8 @@ pub use append::AppendError;
 pub use assignment::Assignment;
 pub use follower::{Applied, ApplyError, FetchPosition, LeaderData};
 pub use future::{CopyStep, FutureReplica, LogBounds};
-pub use leader::{
-    Followers, IsrAnswer, IsrChange, Leader, NotAReplica, ReplicaFetch, ReplicationLimits,
-};
+pub use isr_change::{IsrAnswer, IsrChange};
+pub use leader::{Followers, Leader, NotAReplica, ReplicaFetch, ReplicationLimits};
 pub use quota::ReplicationQuota;
 
 use crate::base::{ErrorCode, LeaderEpoch, Offset, Protection};

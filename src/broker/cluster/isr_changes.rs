@@ -13,7 +13,7 @@ use crate::base::{ErrorCode, TopicId, with_causes};
 use crate::broker::partitions::WantedIsr;
 use crate::quorum::ControllerLink;
 use crate::replica::IsrAnswer;
-use crate::wire::alter_partition::{AlterPartitionRequest, BrokerState, PartitionData, request};
+use crate::wire::alter_partition::{AlterPartitionRequest, request};
 
 /// Time limit of a request.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -54,7 +54,7 @@ pub async fn run(
                     for data in topic.partitions {
                         let partition = data.partition_index;
                         let key = TopicIdPartition { topic: topic.topic_id, partition };
-                        let Some(answer) = answer(&data) else { continue };
+                        let Some(answer) = IsrAnswer::from_wire(&data) else { continue };
                         if let Some(asked) = open.remove(&key) {
                             settle(&context, &asked, answer);
                         }
@@ -95,18 +95,8 @@ fn build<'a>(
 ) -> AlterPartitionRequest {
     let mut topics: BTreeMap<TopicId, Vec<request::PartitionData>> = BTreeMap::new();
     for WantedIsr { partition, change } in wanted {
-        let member = |(broker_id, broker_epoch): &(i32, i64)| BrokerState {
-            broker_id: *broker_id,
-            broker_epoch: *broker_epoch,
-            ..Default::default()
-        };
-        topics.entry(partition.topic_id).or_default().push(request::PartitionData {
-            partition_index: partition.id.partition.get(),
-            leader_epoch: change.leader_epoch.get(),
-            new_isr_with_epochs: change.isr.iter().map(member).collect(),
-            partition_epoch: change.partition_epoch,
-            ..Default::default()
-        });
+        let data = change.to_wire(partition.id.partition.get());
+        topics.entry(partition.topic_id).or_default().push(data);
     }
     let topics = topics.into_iter().map(|(topic_id, partitions)| request::TopicData {
         topic_id,
@@ -118,24 +108,6 @@ fn build<'a>(
         broker_epoch: context.broker_epoch(),
         topics: topics.collect(),
         ..Default::default()
-    }
-}
-
-/// `None`: ask again.
-fn answer(data: &PartitionData) -> Option<IsrAnswer> {
-    match ErrorCode::from_wire(data.error_code) {
-        ErrorCode::None => Some(IsrAnswer::Changed {
-            isr: data.isr.clone(),
-            partition_epoch: data.partition_epoch,
-        }),
-        ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica => Some(IsrAnswer::Refused),
-        ErrorCode::UnknownTopicOrPartition
-        | ErrorCode::UnknownTopicId
-        | ErrorCode::FencedLeaderEpoch
-        | ErrorCode::InvalidUpdateVersion
-        | ErrorCode::InvalidRequest
-        | ErrorCode::NewLeaderElected => Some(IsrAnswer::Outdated),
-        _ => None,
     }
 }
 
