@@ -3,7 +3,7 @@
 //! An unclean election may lose committed records. The checker then begins again with the log of the
 //! elected leader, and ignores replicas that have not followed it yet.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::Offset;
 use crate::log::Log;
@@ -68,6 +68,9 @@ pub struct Checker {
     pub lossy: bool,
     /// The newest record of each producer.
     counters: BTreeMap<usize, u64>,
+    /// Producers whose batches were all deleted when a leader began. Replicas learn of producers from
+    /// batches only, so this leader may accept any sequence, as in Kafka.
+    forgotten: BTreeSet<i64>,
     pub violation: Option<Violation>,
 }
 
@@ -81,6 +84,7 @@ impl Checker {
             awaits_unclean_leader: false,
             lossy: false,
             counters: BTreeMap::new(),
+            forgotten: BTreeSet::new(),
             violation: None,
         }
     }
@@ -137,6 +141,7 @@ impl Checker {
         let found: BTreeMap<i64, Batch> =
             found.into_iter().map(|batch| (batch.header().base_offset, batch)).collect();
         let start = log.start().get();
+        self.forget_producers_before(start);
         let missing = self.committed.iter().find(|(base, known)| {
             known.epoch < epoch
                 && known.batch.header().last_offset() >= start
@@ -155,6 +160,18 @@ impl Checker {
             self.fail(Invariant::CommittedRecordsStay, detail);
         }
         self.follows(observed, replica);
+    }
+
+    fn forget_producers_before(&mut self, start: i64) {
+        let headers = self.committed.values().map(|known| known.batch.header());
+        let last: BTreeMap<i64, i64> =
+            headers.map(|it| (it.producer_id, it.last_offset())).collect();
+        self.forgotten.extend(last.iter().filter(|(_, last)| **last < start).map(|(id, _)| *id));
+    }
+
+    /// Whether every leader so far had to know this producer's sequence.
+    pub fn must_know(&self, producer_id: i64) -> bool {
+        !self.forgotten.contains(&producer_id)
     }
 
     /// Forgets committed records from `end` on, which an unclean election has lost.
@@ -219,12 +236,13 @@ impl Checker {
         if !header.has_producer_id() || header.is_control() {
             return;
         }
+        let is_excused = !header.is_transactional() && !self.must_know(header.producer_id);
         for (client, counter) in counters(batch) {
             let before = self.counters.insert(client, counter).unwrap_or_default();
             // Producers skip the records of a transaction that they have given up.
             let may_skip = self.lossy || header.is_transactional();
             let follows = counter == before + 1 || (may_skip && counter > before);
-            self.check(follows, Invariant::ProducerOrder, || {
+            self.check(follows || is_excused, Invariant::ProducerOrder, || {
                 format!("client {client}: record {counter} follows {before}")
             });
         }

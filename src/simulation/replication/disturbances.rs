@@ -23,8 +23,13 @@ impl World {
                 let quality = self.cx.rng.pick(&[Quality::GOOD, BAD, TERRIBLE]);
                 self.cx.cluster.network.quality = quality;
             }
-            83..=89 => self.controller.move_leader(id),
-            90..=95 => self.reassign(),
+            83..=88 => self.controller.move_leader(id),
+            89..=93 => self.reassign(),
+            94 => self.controller.reassign(None),
+            95..=96 => {
+                self.controller.fail_over(self.cx.cluster.now_ms());
+                self.cx.count("new controllers");
+            }
             _ if self.cx.settings.unclean_elections => self.controller.elect_uncleanly(),
             _ => {}
         }
@@ -83,7 +88,7 @@ impl World {
         let first = self.cx.rng.below(brokers.len());
         brokers.rotate_left(first);
         brokers.truncate(self.cx.settings.replicas);
-        self.controller.reassign(&brokers);
+        self.controller.reassign(Some(brokers));
         self.cx.count("reassignments");
     }
 }

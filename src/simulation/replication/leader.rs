@@ -92,9 +92,9 @@ impl Process {
 
     /// Raises the high watermark as far as the followers allow.
     pub fn advance(&mut self, cx: &mut Context) {
-        let (limits, image) = (cx.limits(), &self.image);
+        let (limits, metadata) = (cx.limits(), &self.metadata);
         let Some(replica) = &mut self.replica else { return };
-        if !replica.advance(&limits, &|id| image.eligible(id)) {
+        if !replica.advance(&limits, &|id| metadata.eligible(id)) {
             return;
         }
         let isr = replica.leader().map_or(0, |leader| leader.isr().len());

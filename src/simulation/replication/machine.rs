@@ -8,6 +8,7 @@ use crate::base::{Millis, Offset, PartitionIndex, TopicId, TopicName, TopicParti
 use crate::log::file_names::REPLICATION_CHECKPOINT;
 use crate::log::{FileCache, LogDir, PartitionOffsets, read_offsets, write_offsets};
 use crate::os::sim::SimOs;
+use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 use super::context::Context;
 use super::messages::{CONTROLLER, Event, ToController};
@@ -69,7 +70,7 @@ impl Machine {
             topic: cx.settings.topic.clone(),
             previous: self.intact.take().map(|intact| intact.epoch),
             epoch: None,
-            image: Rc::default(),
+            metadata: Rc::default(),
             stored_high_watermark: high_watermark,
             replica: None,
             waits: Vec::new(),
@@ -121,12 +122,13 @@ impl Process {
         let (id, run) = (self.id, self.run);
         let message = match self.epoch {
             None => ToController::Register { id, run, previous: self.previous },
-            Some(epoch) => ToController::Heartbeat {
-                id,
-                epoch,
-                seen_version: self.image.version,
-                wants_to_stop: self.stopping,
-            },
+            Some(epoch) => ToController::Heartbeat(BrokerHeartbeatRequest {
+                broker_id: id,
+                broker_epoch: epoch,
+                current_metadata_offset: self.metadata.end - 1,
+                want_shut_down: self.stopping,
+                ..Default::default()
+            }),
         };
         cx.cluster.send(id, CONTROLLER, Event::ToController(message));
     }

@@ -6,8 +6,9 @@ use crate::base::{ErrorCode, LeaderEpoch, Offset};
 use crate::log::{EndTxn, LogSlice};
 use crate::record::{Batch, Checked};
 use crate::replica::{FetchPosition, IsrAnswer, IsrChange};
+use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
 
-use super::controller::Image;
+use super::metadata::Metadata;
 
 pub const CONTROLLER: i32 = 0;
 /// Clients have this id and the following ones.
@@ -43,13 +44,13 @@ pub enum Event {
 #[derive(Clone, Debug)]
 pub enum ToController {
     Register { id: i32, run: u64, previous: Option<i64> },
-    Heartbeat { id: i32, epoch: i64, seen_version: i64, wants_to_stop: bool },
+    Heartbeat(BrokerHeartbeatRequest),
     AlterIsr { id: i32, epoch: i64, request: u64, change: IsrChange },
 }
 
 #[derive(Clone, Debug)]
 pub enum Request {
-    Metadata(Rc<Image>),
+    Metadata(Rc<Metadata>),
     Fetch(Fetch),
     /// ListOffsets of a follower: where the leader's log begins and ends.
     Bounds(Fetch),

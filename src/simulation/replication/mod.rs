@@ -1,6 +1,6 @@
 //! Replicas of a partition in a simulated cluster: brokers with `klog::replica` on simulated disks, a
-//! model of the controller, producers and consumers. Messages get lost, processes and machines die,
-//! and the partition moves. `checker.rs` lists the invariants.
+//! controller with `klog::meta`, producers and consumers. Messages get lost, processes and machines
+//! die, and the partition moves. `checker.rs` lists the invariants.
 
 mod checker;
 mod consumer;
@@ -11,6 +11,7 @@ mod follower;
 mod leader;
 mod machine;
 mod messages;
+mod metadata;
 mod process;
 mod producer;
 mod settings;

@@ -9,13 +9,13 @@ use crate::config::TopicConfig;
 use crate::log::{CleanLimits, LogDir, OpenError};
 use crate::os::Os;
 use crate::record::Batch;
-use crate::replica::{IsrChange, Replica, Transition};
+use crate::replica::{Assignment, IsrChange, Replica, Transition};
 
 use super::checker::Observed;
 use super::context::Context;
-use super::controller::Image;
 use super::machine::{TOPIC_ID, partition};
 use super::messages::{CONTROLLER, Event, Produced, Response, ToController};
+use super::metadata::Metadata;
 
 /// The time until an unanswered request is repeated.
 const RETRY_MS: i64 = 60;
@@ -40,7 +40,7 @@ pub struct Process {
     pub previous: Option<i64>,
     /// Set once the process is registered.
     pub epoch: Option<i64>,
-    pub image: Rc<Image>,
+    pub metadata: Rc<Metadata>,
     pub stored_high_watermark: Offset,
     pub replica: Option<Replica>,
     pub waits: Vec<Wait>,
@@ -54,30 +54,30 @@ pub struct Process {
 impl Process {
     /// Applies metadata, also old and repeated ones. Until a process has its own registration, the
     /// metadata are about an earlier one.
-    pub fn apply_metadata(&mut self, image: Rc<Image>, cx: &mut Context) {
-        if self.epoch.is_none_or(|epoch| image.version < epoch) {
+    pub fn apply_metadata(&mut self, metadata: Rc<Metadata>, cx: &mut Context) {
+        if self.epoch.is_none_or(|epoch| metadata.end <= epoch) {
             return;
         }
-        let is_newer = image.version > self.image.version;
+        let is_newer = metadata.end > self.metadata.end;
         if is_newer {
-            self.image = image.clone();
+            self.metadata = metadata.clone();
         }
-        match image.partition.replicas.contains(&self.id) {
+        match metadata.partition().replicas.contains(&self.id) {
             false if is_newer => self.remove_replica(cx),
             false => {}
-            true if is_newer || self.replica.is_some() => self.assign(&image, cx),
+            true if is_newer || self.replica.is_some() => self.assign(&metadata.assignment(), cx),
             true => {}
         }
     }
 
-    fn assign(&mut self, image: &Image, cx: &mut Context) {
+    fn assign(&mut self, assignment: &Assignment, cx: &mut Context) {
         if self.replica.is_none() && !self.open_log(cx) {
             return;
         }
         let Some(replica) = &mut self.replica else { return };
-        let Ok(transition) = replica.assign(&image.partition, cx.cluster.now_ms()) else { return };
+        let Ok(transition) = replica.assign(assignment, cx.cluster.now_ms()) else { return };
         if transition != Transition::None {
-            cx.trace(|| format!("broker {}: {transition:?} {:?}", self.id, image.partition));
+            cx.trace(|| format!("broker {}: {transition:?} {assignment:?}", self.id));
             (self.isr_request, self.fetch_sent_ms) = (None, None);
             self.cancel_waits(cx);
         }
@@ -151,8 +151,8 @@ impl Process {
     pub fn ask_for_isr(&mut self, cx: &mut Context) {
         let (limits, now) = (cx.limits(), cx.cluster.now_ms());
         let (Some(replica), Some(epoch)) = (&mut self.replica, self.epoch) else { return };
-        let image = &self.image;
-        if let Some(change) = replica.next_isr_change(&limits, &|id| image.eligible(id)) {
+        let metadata = &self.metadata;
+        if let Some(change) = replica.next_isr_change(&limits, &|id| metadata.eligible(id)) {
             self.isr_request = Some((cx.new_number(), change, i64::MIN));
         }
         if let Some((request, change, sent_ms)) = &mut self.isr_request

@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 
 use crate::base::{ErrorCode, Millis};
 use crate::log::EndTxn;
+use crate::meta::records::topics::PartitionRecord;
 use crate::record::{Batch, BatchBuilder, BatchOptions, BatchProducer, Checked};
 
 use super::checker::Invariant;
 use super::context::{Context, TxnDecision};
-use super::controller::Image;
 use super::messages::{Content, Event, FIRST_CLIENT, Produce, Produced, Request};
 use super::settings::Sabotage;
 
@@ -92,8 +92,8 @@ impl Producer {
     }
 
     /// The regular work. A `finishing` producer only completes what it has begun.
-    pub fn work(&mut self, image: &Image, finishing: bool, cx: &mut Context) {
-        let known = (image.partition.leader, image.partition.leader_epoch.get());
+    pub fn work(&mut self, partition: &PartitionRecord, finishing: bool, cx: &mut Context) {
+        let known = (partition.leader, partition.leader_epoch);
         if known.1 > self.leader.1 && cx.rng.chance(700) {
             self.leader = known;
         }
@@ -230,7 +230,8 @@ impl Producer {
                     && produced.leader_epoch >= self.acknowledged_epoch =>
             {
                 // The leader does not know the last acknowledged batch.
-                cx.checker.check(cx.checker.lossy, Invariant::ProducerOrder, || {
+                let is_excused = cx.checker.lossy || !cx.checker.must_know(self.id);
+                cx.checker.check(is_excused, Invariant::ProducerOrder, || {
                     format!("client {}: the leader has forgotten its sequence", self.client)
                 });
                 self.begin_again();

@@ -35,11 +35,8 @@ pub struct World {
 impl World {
     pub fn new(seed: u64, settings: Settings) -> World {
         let mut cx = Context::new(seed, settings);
-        let replicas: Vec<i32> = (1..=cx.settings.replicas as i32).collect();
         let session_ms = cx.rng.pick(&[150, 400]);
-        let mut controller = Controller::new(&replicas, cx.settings.min_isr as usize, session_ms);
-        controller.broken.elects_anyone = cx.has(Sabotage::ElectAnyone);
-        controller.broken.ignores_restarts = cx.has(Sabotage::IgnoreRestarts);
+        let controller = Controller::new(&cx.settings, session_ms);
         let machines: Vec<Machine> =
             (1..=cx.settings.brokers).map(|id| Machine::new(id, cx.rng.next_u64())).collect();
         let kinds = [Kind::Leader, Kind::All, Kind::Idempotent, Kind::Idempotent];
@@ -115,7 +112,7 @@ impl World {
             }
             Event::ToBroker(broker, request) => {
                 self.with_process(broker, None, |process, cx| match request {
-                    Request::Metadata(image) => process.apply_metadata(image, cx),
+                    Request::Metadata(metadata) => process.apply_metadata(metadata, cx),
                     Request::Fetch(fetch) => process.serve_fetch(&fetch, cx),
                     Request::Bounds(fetch) => process.serve_bounds(&fetch, cx),
                     Request::Produce(produce) => process.produce(produce, cx),
@@ -128,7 +125,7 @@ impl World {
             }
             Event::ToController(message) => self.ask_controller(message),
             Event::Client(at) => {
-                self.producers[at].work(&self.controller.image, self.healed, cx);
+                self.producers[at].work(self.controller.partition(), self.healed, cx);
                 let pause = 10 + cx.rng.below(40) as i64;
                 cx.cluster.after(pause, Event::Client(at));
             }
@@ -139,9 +136,7 @@ impl World {
         self.note_unclean_elections();
         if self.traced_epoch != self.controller.partition().partition_epoch {
             self.traced_epoch = self.controller.partition().partition_epoch;
-            let (partition, others) =
-                (self.controller.partition(), &self.controller.eligible_leaders);
-            self.cx.trace(|| format!("controller: {partition:?}, eligible {others:?}"));
+            self.cx.trace(|| self.describe_partition());
         }
     }
 
@@ -179,21 +174,18 @@ impl World {
         let now = cx.cluster.now_ms();
         let (id, response) = match message {
             ToController::Register { id, run, previous } => {
-                let epoch = controller.register(id, run, previous, now);
-                cx.respond(CONTROLLER, (id, run), Response::Registered(epoch));
-                return;
+                (id, controller.register(id, run, previous).map(Response::Registered))
             }
-            ToController::Heartbeat { id, epoch, seen_version, wants_to_stop } => {
-                let may_stop = controller.heartbeat((id, epoch), seen_version, wants_to_stop, now);
-                (id, may_stop.then_some(Response::MayStop))
+            ToController::Heartbeat(request) => {
+                let may_stop = controller.heartbeat(&request, now);
+                (request.broker_id, may_stop.then_some(Response::MayStop))
             }
             ToController::AlterIsr { id, epoch, request, change } => {
                 let answer = controller.alter_isr((id, epoch), &change);
-                (id, Some(Response::IsrAltered { request, answer }))
+                (id, answer.map(|answer| Response::IsrAltered { request, answer }))
             }
         };
-        let run = controller.image.brokers.get(&id).map(|broker| broker.run);
-        if let (Some(run), Some(response)) = (run, response) {
+        if let (Some(run), Some(response)) = (controller.metadata.run_of(id), response) {
             cx.respond(CONTROLLER, (id, run), response);
         }
     }
@@ -204,10 +196,10 @@ impl World {
         if self.healed && !self.cx.has(Sabotage::StayBroken) {
             self.machines.iter_mut().for_each(|machine| machine.start(&mut self.cx));
         }
-        let image = Rc::new(self.controller.image.clone());
+        let metadata = Rc::new(self.controller.metadata.clone());
         for id in 1..=self.cx.settings.brokers {
-            let metadata = Request::Metadata(image.clone());
-            self.cx.cluster.send(CONTROLLER, id, Event::ToBroker(id, metadata));
+            let request = Request::Metadata(metadata.clone());
+            self.cx.cluster.send(CONTROLLER, id, Event::ToBroker(id, request));
         }
         for consumer in &mut self.consumers {
             let at = self.cx.rng.below(self.machines.len());
@@ -235,14 +227,15 @@ impl World {
             return;
         };
         let epoch = replica.leader_epoch();
-        let is_leader = replica.leader().is_some() && epoch == now.leader_epoch;
+        let is_leader = replica.leader().is_some() && epoch.get() == now.leader_epoch;
         if !is_leader || !self.cx.checker.is_valid(epoch.get(), &process.observed) {
             return;
         }
         let high_watermark = replica.log.high_watermark();
         for member in &now.isr {
             let Some(process) = &self.machines[*member as usize - 1].process else { continue };
-            let registered = self.controller.image.brokers.get(member).map(|broker| broker.epoch);
+            let registered =
+                self.controller.metadata.image.broker(*member).map(|it| it.broker_epoch);
             let Some(replica) = process.replica.as_ref().filter(|_| process.epoch == registered)
             else {
                 continue;
@@ -274,7 +267,7 @@ impl World {
         }
         let end = ends.first().map_or(-1, |end| end.get());
         ends.len() == 1
-            && !self.controller.is_reassigning()
+            && !now.is_moving()
             && self.producers.iter().all(Producer::is_idle)
             && (self.cx.checker.lossy || self.consumers.iter().all(|it| it.position >= end))
     }
@@ -298,8 +291,14 @@ impl World {
         }
     }
 
+    fn describe_partition(&self) -> String {
+        let metadata = &self.controller.metadata;
+        let eligible = metadata.partition().eligible_leader_replicas.as_deref().unwrap_or_default();
+        format!("controller: {:?}, eligible {eligible:?}", metadata.assignment())
+    }
+
     fn describe(&self) -> String {
-        let mut text = format!("{:?}", self.controller);
+        let mut text = self.describe_partition();
         for machine in &self.machines {
             let Some(process) = &machine.process else { continue };
             let Some(replica) = &process.replica else { continue };

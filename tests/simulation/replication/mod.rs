@@ -3,10 +3,10 @@
 mod controls;
 mod scenarios;
 
-use klog::simulation::Subject;
+use klog::simulation::{Subject, Trace};
 
 /// Events that a campaign must have.
-const EVENTS: [&str; 17] = [
+const EVENTS: [&str; 18] = [
     "acknowledged batches",
     "duplicates",
     "commits",
@@ -21,6 +21,7 @@ const EVENTS: [&str; 17] = [
     "truncations",
     "outdated responses",
     "reassignments",
+    "new controllers",
     "removed replicas",
     "retention",
     "compacted segments",
@@ -29,4 +30,11 @@ const EVENTS: [&str; 17] = [
 #[test]
 fn replicas_keep_committed_records() {
     crate::run(Subject::Replication, 30..3000, &EVENTS);
+}
+
+/// A new replica begins after the producer's last batch, and becomes the leader.
+#[test]
+fn leader_need_not_know_a_producer_of_deleted_batches() {
+    let finding = Subject::Replication.run(2045, Trace::default()).finding;
+    assert_eq!(finding.map(|finding| finding.detail), None);
 }
