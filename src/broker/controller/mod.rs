@@ -201,6 +201,8 @@ async fn fence_expired(controller: &Controller, reason: &str) {
         match controller.submit(command).await {
             Ok(_) => tracing::warn!(broker, reason, "fenced a broker"),
             Err(SubmitError::Stopped) => return,
+            // The next active controller has its own sessions.
+            Err(_) if !controller.is_active() => return,
             Err(error) => tracing::warn!(broker, reason, %error, "cannot fence a broker; retrying"),
         }
     }
@@ -220,6 +222,7 @@ async fn repeat(
         }
         if controller.is_active()
             && let Err(error) = controller.submit(command.clone()).await
+            && controller.is_active()
         {
             tracing::warn!(%error, "cannot change the leaders or replicas of partitions; retrying later");
         }
