@@ -1,6 +1,7 @@
 //! A producer under load that records every acknowledgement, and a reader that checks the topic
 //! afterwards.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
@@ -14,6 +15,7 @@ use rdkafka::producer::{BaseRecord, DeliveryResult, Producer, ProducerContext, T
 
 use crate::history::{Promise, RecordLocation};
 use crate::librdkafka::{self, Admin};
+use crate::records::Record;
 
 const DEADLINE: Duration = Duration::from_secs(120);
 
@@ -197,23 +199,31 @@ pub fn number_of(bytes: &[u8]) -> u64 {
     number
 }
 
-/// Reads every record of the topic and checks its value. Offsets must be dense from 0 on.
+/// Reads the topic up to its present end, and checks each value. Offsets must be dense from 0 on.
+///
+/// The topic may grow although its producer has finished: after a cut, the network still delivers
+/// requests that the producer has repeated elsewhere.
 pub fn read_all(address: &str, target: &Target) -> Vec<RecordLocation> {
     let Target { topic, partitions, .. } = target;
-    let consumer = librdkafka::consumer(&librdkafka::config(address), topic, *partitions);
-    let mut wanted = Vec::new();
-    for partition in 0..*partitions {
+    let mut settings = librdkafka::config(address);
+    let consumer = librdkafka::consumer(settings.set("check.crcs", "true"), topic, *partitions);
+    let end_of = |partition| {
         let (start, end) = librdkafka::offset_range(&consumer, topic, partition);
         assert_eq!(start, 0, "partition {partition} of {topic} begins at its beginning");
-        wanted.extend((0..end).map(|offset| (partition, offset)));
-    }
-    let records = librdkafka::consume(address, topic, *partitions, wanted.len());
-    let found: Vec<(i32, i64)> = records.iter().map(|r| (r.partition, r.offset)).collect();
-    assert!(found == wanted, "{topic}: {} of {} offsets, each once", found.len(), wanted.len());
-    let place = |record: &crate::records::Record| RecordLocation {
-        number: number_of(record.value.as_deref().unwrap_or_default()),
-        partition: record.partition,
-        offset: record.offset,
+        end
     };
-    records.iter().map(place).collect()
+    let mut unread: Vec<Range<i64>> = (0..*partitions).map(|it| 0..end_of(it)).collect();
+    let mut found = Vec::new();
+    while unread.iter().any(|offsets| !offsets.is_empty()) {
+        let record = librdkafka::next(&consumer, DEADLINE);
+        let Record { partition, offset, value, .. } =
+            record.unwrap_or_else(|| panic!("{topic}: offsets {unread:?} do not arrive"));
+        if let Some(wanted) = unread[partition as usize].next() {
+            assert_eq!(offset, wanted, "the next offset of {topic}-{partition}");
+            let number = number_of(value.as_deref().unwrap_or_default());
+            found.push(RecordLocation { number, partition, offset });
+        }
+    }
+    found.sort_by_key(|place| place.partition);
+    found
 }

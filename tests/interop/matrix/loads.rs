@@ -7,7 +7,7 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 use super::PARTITIONS;
-use super::reader::Reader;
+use super::reader::{Reader, difference};
 use super::scene::Scene;
 use super::watch::Watch;
 use crate::client_load::ClientLoad;
@@ -160,6 +160,8 @@ impl Running for Produced {
     fn finish(self: Box<Self>, cluster: &mut KafkaCluster) {
         let (acked, failed) = self.load.finish();
         assert_eq!(failed, 0, "librdkafka delivers every record");
+        // Late requests may still add records, so the stored ones are read last.
+        let seen = self.reader.map(Reader::finish);
         let found = read_all(&cluster.bootstrap(), &self.target);
         println!("{}: {} acked, {} found", self.target.topic, acked.len(), found.len());
         let mut findings = check(self.promise, &acked, &found);
@@ -167,13 +169,12 @@ impl Running for Produced {
             // A plain producer goes on with a new leader before the old one has failed its last request.
             findings.retain(|finding| !matches!(finding, Finding::OutOfOrder { .. }));
         }
-        if self.reader.is_none() {
+        if seen.is_none() {
             findings.retain(|finding| !finding.is_loss());
         }
         assert_none(&findings);
-        if let Some(reader) = self.reader {
-            reader.finish(&found);
-        }
+        let different = seen.and_then(|seen| difference(&seen, &found));
+        assert_eq!(different, None, "what a consumer saw, and what is stored there");
     }
 }
 
