@@ -1,5 +1,5 @@
 //! A network of its own for a test: hosts in network namespaces, joined by a bridge. A test can cut the way
-//! from any host to any other, and packets then vanish without an answer.
+//! from any host to any other, and packets then vanish without an answer. It can also slow a host's link.
 
 use std::fs::File;
 use std::io::Write;
@@ -45,10 +45,10 @@ impl Network {
             bridge.push(format!("link add host{number} type veth peer {end}"));
             bridge.push(format!("link set host{number} master hub up"));
         }
-        own.configure(&bridge);
+        own.batch("ip", &bridge);
         for host in &hosts {
             let address = format!("address add {}/16 dev eth0", host.ip());
-            host.configure(&["link set lo up".into(), address, "link set eth0 up".into()]);
+            host.batch("ip", &["link set lo up".into(), address, "link set eth0 up".into()]);
             host.forget_the_dead();
         }
         let network = Network { hosts: std::iter::once(own).chain(hosts).collect() };
@@ -74,6 +74,15 @@ impl Network {
     /// Parts a host from all others, and from the test.
     pub fn isolate(&self, number: usize) {
         (0..self.hosts.len()).filter(|other| *other != number).for_each(|it| self.part(number, it));
+    }
+
+    /// Lets only this many kbit/s reach a host during `work`. Packets queue for up to 400 ms, and further
+    /// ones are lost.
+    pub fn slow_during(&self, number: usize, kbit: u32, work: impl FnOnce()) {
+        let limit = format!("tbf rate {kbit}kbit burst 8kb latency 400ms");
+        self.hosts[0].batch("tc", &[format!("qdisc add dev host{number} root {limit}")]);
+        work();
+        self.hosts[0].batch("tc", &[format!("qdisc delete dev host{number} root")]);
     }
 
     /// Ends all cuts.
@@ -120,7 +129,7 @@ impl Host {
         let entry = |(other, hardware): &(&Host, String)| {
             format!("neighbour replace {} lladdr {hardware} dev {device} nud permanent", other.ip())
         };
-        self.configure(&others.iter().map(entry).collect::<Vec<_>>());
+        self.batch("ip", &others.iter().map(entry).collect::<Vec<_>>());
     }
 
     /// Makes the kernel give up what a dead process has written to a cut connection. Otherwise the peer would
@@ -131,15 +140,18 @@ impl Host {
         assert!(self.run(&set).status().expect("nsenter is installed").success());
     }
 
-    /// Runs these commands of `ip` on this host.
-    fn configure(&self, lines: &[String]) {
-        let mut ip = Command::new("ip");
-        ip.args(["-batch", "-"]);
-        let mut ip = self.run(&ip).stdin(Stdio::piped()).spawn().expect("nsenter is installed");
-        let mut input = ip.stdin.take().expect("it is piped");
-        input.write_all((lines.join("\n") + "\n").as_bytes()).expect("ip reads its input");
+    /// Runs these commands of `ip` or `tc` on this host.
+    fn batch(&self, program: &str, lines: &[String]) {
+        let mut tool = Command::new(program);
+        tool.args(["-batch", "-"]);
+        let mut tool = self.run(&tool).stdin(Stdio::piped()).spawn().expect("nsenter is installed");
+        let mut input = tool.stdin.take().expect("it is piped");
+        input.write_all((lines.join("\n") + "\n").as_bytes()).expect("the tool reads its input");
         drop(input);
-        assert!(ip.wait().expect("ip ends").success(), "ip refuses one of {lines:#?}");
+        assert!(
+            tool.wait().expect("the tool ends").success(),
+            "{program} refuses one of {lines:#?}"
+        );
     }
 }
 

@@ -9,15 +9,14 @@ fn assert_found(protection: &str, row: usize, faults: &[&str]) {
     for attempt in 1..=ATTEMPTS {
         let mut test = super::process(row);
         test.env("KLOG_UNPROTECTED", protection).env_remove("KLOG_LONG");
-        let run = test.output().expect("the test runs");
-        let text = [run.stdout, run.stderr].map(|it| String::from_utf8_lossy(&it).into_owned());
+        let (has_passed, text) = super::outcome(&mut test);
         let is_fault = |line: &&str| faults.iter().any(|fault| line.contains(fault));
-        match text.iter().flat_map(|it| it.lines()).find(is_fault) {
-            Some(fault) if !run.status.success() => {
+        match text.lines().find(is_fault) {
+            Some(fault) if !has_passed => {
                 return println!("{protection}: row {row} finds in run {attempt}: {fault}");
             }
-            _ if run.status.success() => {}
-            _ => panic!("{protection}: row {row} fails for another reason\n{}", text.concat()),
+            _ if has_passed => {}
+            _ => panic!("{protection}: row {row} fails for another reason\n{text}"),
         }
     }
     panic!("row {row} does not find that {protection} is missing");

@@ -64,6 +64,7 @@ const ROWS: &[Row] = &[
     row(3,  "rolling SIGTERM",                       &[Id, Grp, Lo], 3, (5, 1),  Processes,  crashes::restart_each),
     row(4,  "SIGSTOP the leader (a zombie)",         &[Rw, Lo],      3, (5, 1),  Processes,  crashes::pause_leader),
     row(5,  "SIGSTOP followers",                     &[Rw, Lo],      3, (5, 1),  Processes,  crashes::pause_followers),
+    row(5,  "a slow link to a broker",               &[Rw, Id, Lo],  3, (5, 1),  HOSTS,      partitions::slow_link),
     row(6,  "isolate the leader",                    &[Rw, Id, Lo],  5, (5, 3),  HOSTS,      partitions::isolate_leader),
     row(7,  "one-way partition",                     &[Rw, Lo],      3, (5, 1),  HOSTS,      partitions::cut_one_way),
     row(8,  "majority ring; isolate all nodes",      &[Rw, Lo],      5, (5, 1),  HOSTS,      partitions::ring),
@@ -109,15 +110,23 @@ fn cluster_keeps_its_promises_through_each_fault() {
     }
     let all = || ROWS.iter().map(|row| row.number).collect();
     let numbers: BTreeSet<usize> = if is_long() { all() } else { SHORT.into() };
-    let is_broken = |number: &usize| {
-        let run = process(*number).env("KLOG_SEED", random.random::<u64>().to_string()).output();
-        let run = run.expect("the test runs");
-        let text = [run.stdout, run.stderr].map(|it| String::from_utf8_lossy(&it).into_owned());
-        println!("{}", text.concat());
-        !run.status.success()
+    let failure = |number: usize| {
+        let seed: u64 = random.random();
+        let (has_passed, text) = outcome(process(number).env("KLOG_SEED", seed.to_string()));
+        println!("{text}");
+        // The logs of the nodes follow the cause, and would push it out of sight.
+        let cause = text.lines().skip_while(|line| !line.contains("panicked at")).take(6);
+        let cause = cause.collect::<Vec<_>>().join("\n");
+        (!has_passed).then(|| format!("KLOG_ROW={number} KLOG_SEED={seed}\n{cause}"))
     };
-    let broken: Vec<usize> = numbers.into_iter().filter(is_broken).collect();
-    assert!(broken.is_empty(), "rows {broken:?} have broken a promise");
+    let failures: Vec<String> = numbers.into_iter().filter_map(failure).collect();
+    assert!(failures.is_empty(), "rows have broken a promise:\n{}", failures.join("\n"));
+}
+
+/// Whether a row passes, and its output.
+fn outcome(process: &mut Command) -> (bool, String) {
+    let run = process.output().expect("the test runs");
+    (run.status.success(), String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned())
 }
 
 /// A row in a process of its own, with which all ends that the row leaves behind.

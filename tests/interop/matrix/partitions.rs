@@ -1,4 +1,4 @@
-//! Rows whose network is cut.
+//! Rows whose network is cut or slow.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,9 +12,26 @@ use crate::cluster_load::SESSION;
 use crate::cluster_replicas::segments;
 use crate::kafka_cluster::until;
 use crate::quorum_faults::{FAULTS, Fault, cause};
+use crate::raw::Raw;
 
 /// The host of the clients.
 const CLIENTS: usize = 0;
+
+/// Row 5. The link to a broker carries less than the producers write. The broker falls out of sync, and
+/// the cluster continues.
+pub fn slow_link(scene: &mut Scene) {
+    let slow = scene.some_leader();
+    let brokers = &scene.cluster.brokers;
+    let (id, witness) = (brokers[slow].id, brokers[(slow + 1) % brokers.len()].address.clone());
+    let (topic, kbit) = (scene.topics[0].name, scene.random.random_range(300..800));
+    scene.network().clone().slow_during(slow + 1, kbit, || {
+        until("the slow broker is out of sync", || {
+            let partitions = Raw::connect(&witness).describe(topic).partitions;
+            partitions.iter().any(|it| !it.isr_nodes.contains(&id)).then_some(())
+        });
+        scene.progress();
+    });
+}
 
 /// Row 6. Sometimes clients still reach the old leader, which must acknowledge nothing any more.
 pub fn isolate_leader(scene: &mut Scene) {

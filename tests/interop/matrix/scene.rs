@@ -84,7 +84,7 @@ impl Scene {
     }
 
     /// The network of the nodes. Host N + 1 has the broker at N.
-    pub fn network(&self) -> &Network {
+    pub fn network(&self) -> &Arc<Network> {
         self.network.as_ref().expect("the row has a network")
     }
 
