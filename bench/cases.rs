@@ -162,7 +162,7 @@ pub const ROWS: [(u8, &str); 17] = [
 /// What all rows of clusters have in common.
 const THREE: &str = "Three nodes on this machine, each broker and controller, three replicas, min.insync.replicas=2; klog's client drives both.";
 
-/// What keeps klog from an aim of this row, as far as a profile shows it.
+/// What keeps klog from an aim of this row, as far as a profile or other rows show it.
 pub fn limit(row: u8) -> Option<&'static str> {
     Some(match row {
         4 => {
@@ -173,6 +173,9 @@ pub fn limit(row: u8) -> Option<&'static str> {
         }
         12 => {
             "the codecs. With zstd, four fifths of the time of klog's client are the library's own, at Kafka's default level."
+        }
+        15 => {
+            "the two cores, and the number of replicas. Kafka's nodes take most of both cores at each size, which caps the share that klog's is compared with. The peak of memory is that with 15,000 replicas, beside Kafka's heaps of a fixed size; rows 14 and 16 have few replicas and meet the aim."
         }
         _ => return None,
     })
