@@ -24,6 +24,9 @@ const DELETE_TICK: Duration = Duration::from_secs(1);
 /// Interval of refilling the disk reserve of log directories, in case it was used.
 const RESERVE_TICK: Duration = Duration::from_secs(10);
 
+/// Interval of closing the segment files that were not used during the last one.
+const IDLE_FILES_TICK: Duration = Duration::from_secs(10);
+
 /// Interval of looking for renewed certificates.
 const CERTIFICATES_TICK: Duration = Duration::from_secs(10);
 
@@ -37,6 +40,7 @@ pub fn start(node: &Arc<Node>) {
     let first = node.clone();
     tokio::task::spawn_blocking(move || refill_reserves(&first));
     every(node, RESERVE_TICK, refill_reserves);
+    every(node, IDLE_FILES_TICK, close_idle_files);
     every(node, millis(node.config.retention_check_interval_ms), retain);
     every(node, millis(node.config.checkpoint_interval_ms), checkpoint);
     every(node, millis(node.config.offsets_check_interval_ms), |node| node.groups.expire());
@@ -66,6 +70,13 @@ fn millis(count: i64) -> Duration {
 fn delete_expired_tokens(node: &Arc<Node>) {
     let node = node.clone();
     tokio::spawn(async move { tokens::delete_expired(&node).await });
+}
+
+fn close_idle_files(node: &Arc<Node>) {
+    // All log directories share one cache.
+    if let Some(dir) = node.partitions.dirs().first() {
+        dir.files().close_idle();
+    }
 }
 
 fn every(node: &Arc<Node>, period: Duration, work: fn(&Arc<Node>)) {

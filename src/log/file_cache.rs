@@ -22,6 +22,8 @@ pub struct FileCache {
 struct State {
     open: HashMap<Arc<Path>, (Arc<dyn DiskFile>, u64)>,
     clock: u64,
+    /// The clock at the last call of [`FileCache::close_idle`].
+    swept: u64,
     /// Number of calls that removed files from the cache.
     forgotten: u64,
 }
@@ -60,6 +62,18 @@ impl FileCache {
         Ok(file)
     }
 
+    /// Closes the files that were not used since the last call. Otherwise each segment that was ever
+    /// written or checked would hold a descriptor until the cache is full.
+    pub fn close_idle(&self) {
+        let mut state = self.state.lock();
+        let clock = state.clock;
+        let swept = std::mem::replace(&mut state.swept, clock);
+        let idle: Vec<_> = state.open.extract_if(|_, (_, used)| *used <= swept).collect();
+        // Appends do not wait until thousands of files are closed.
+        drop(state);
+        drop(idle);
+    }
+
     /// Call this after the file was renamed or removed.
     pub fn forget(&self, path: &Path) {
         let mut state = self.state.lock();
@@ -83,5 +97,26 @@ impl State {
         used.sort_unstable();
         let oldest = used[used.len() / 8];
         self.open.retain(|_, (_, used)| *used > oldest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Millis;
+    use crate::os::sim::SimOs;
+
+    #[test]
+    fn file_stays_open_only_while_it_is_used() {
+        let disk = SimOs::new(1, Millis(0)).os().disk;
+        let cache = FileCache::new(disk, 16);
+        let [busy, idle] = ["/busy", "/idle"].map(|name| Arc::<Path>::from(Path::new(name)));
+        let files = [&busy, &idle].map(|path| Arc::downgrade(&cache.get(path).unwrap()));
+        let open = || files.each_ref().map(|file| file.strong_count() > 0);
+        cache.close_idle();
+        assert_eq!(open(), [true, true]);
+        cache.get(&busy).unwrap();
+        cache.close_idle();
+        assert_eq!(open(), [true, false]);
     }
 }

@@ -129,6 +129,11 @@ impl LogDir {
         &self.folder
     }
 
+    /// The open segment files, of this directory and of those that share its cache.
+    pub fn files(&self) -> &FileCache {
+        &self.files
+    }
+
     pub(super) fn os(&self) -> &Os {
         &self.os
     }
