@@ -78,6 +78,8 @@ fn set_clock(node: &mut KafkaNode, offset: &str) {
             ("FAKETIME_CACHE_DURATION", "1".into()),
             // No machine steps this one.
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+            // With this workaround of the library, a JVM needs minutes to start.
+            ("FAKETIME_FORCE_MONOTONIC_FIX", "0".into()),
         ];
         node.start();
     }
