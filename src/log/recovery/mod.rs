@@ -161,6 +161,10 @@ impl Log {
         for (at, base) in bases.iter().enumerate() {
             let next = bases.get(at + 1).copied();
             let (segment, fault) = self.load_segment(*base, next, recovery, recovered)?;
+            if next.is_some() {
+                // Most sealed segments are not read soon, and there may be thousands.
+                self.files.forget(segment.path());
+            }
             self.segments.push(segment);
             if let Some(fault) = fault {
                 self.truncate_at(fault, &bases[at + 1..], recovery, recovered)?;

@@ -4,6 +4,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
 use super::loads::Load::{Cmp, Grp, Id, Lo, Rw, Tx};
@@ -38,26 +39,32 @@ const FAULTS: &[Fault] = &[
 ];
 
 const ROW: Row =
-    row(0, "random faults", &[Rw, Id, Tx, Grp, Lo, Cmp], 5, (1, 1), Hosts(SEGMENTS), go_on);
+    row(0, "random faults", &[Rw, Id, Tx, Grp, Lo, Cmp], 5, (1, 1), Hosts(SEGMENTS), some_fault);
 
 #[test]
 fn five_nodes_survive_random_faults() {
     let random = seed::chance();
     // A network belongs to a thread.
-    let run = thread::spawn(move || super::run(&ROW, random)).join();
+    let run = thread::spawn(move || endure(random)).join();
     assert!(run.is_ok(), "the cluster has broken a promise");
 }
 
+fn some_fault(scene: &mut Scene) {
+    let (fault, cause) = FAULTS.choose(&mut scene.random).expect("a fault");
+    println!("{fault}");
+    cause(scene);
+}
+
 /// Causes faults until the time is over. Memory and descriptors of the nodes must not grow.
-fn go_on(scene: &mut Scene) {
+fn endure(random: StdRng) {
+    let mut scene = Scene::start(&ROW, random).expect("the nodes need no disks of their own");
     let minutes = std::env::var("KLOG_MINUTES").ok().map(|text| text.parse().expect("a number"));
     let minutes: u64 = minutes.unwrap_or(if is_long() { 60 } else { 1 });
     let (begin, time) = (Instant::now(), Duration::from_secs(60 * minutes));
     let (mut memory, mut descriptors) = (Vec::new(), Vec::new());
     while begin.elapsed() < time {
-        let (fault, cause) = FAULTS.choose(&mut scene.random).expect("a fault");
-        println!("{:>6.1} s: {fault}", begin.elapsed().as_secs_f32());
-        cause(scene);
+        print!("{:>6.1} s: ", begin.elapsed().as_secs_f32());
+        (ROW.cause)(&mut scene);
         scene.heal();
         let nodes = scene.cluster.brokers.iter().chain(&scene.cluster.controllers);
         let stats: Vec<ProcessStats> = nodes.map(|node| ProcessStats::of(node.pid())).collect();
@@ -68,6 +75,7 @@ fn go_on(scene: &mut Scene) {
         "{} faults; KiB of the largest node: {memory:?}; its descriptors: {descriptors:?}",
         memory.len()
     );
+    scene.verify();
     if minutes >= 10 {
         assert_eq!(growth(&memory, 20 << 10), None, "memory");
         assert_eq!(growth(&descriptors, 100), None, "descriptors");
