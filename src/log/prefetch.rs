@@ -81,9 +81,8 @@ mod tests {
         assert!(ask(&log).is_none());
         let file = std::fs::File::open(log.segments[0].path()).unwrap();
         file.sync_all().unwrap();
-        if evict(&file, || ask(&log).is_none()) {
+        if let Some(cold) = evict(&file, || ask(&log)) {
             assert!(log.prefetch(Offset::ZERO, 100_000).is_none(), "as much is read ahead");
-            let cold = ask(&log).expect("it is in no cache");
             assert_eq!(cold.bytes(), 300_000);
             cold.load();
         }

@@ -89,19 +89,22 @@ pub mod tests {
     use super::*;
     use crate::os::{OpenMode, Os};
 
-    /// Takes a file out of the page cache. Returns false on tmpfs and the like, where the page cache
-    /// is the file.
-    pub fn evict(file: &File, is_cached: impl Fn() -> bool) -> bool {
+    /// Takes a file out of the page cache, until `miss` finds something uncached. Returns that, since
+    /// each miss makes the kernel read the page again. `None` on tmpfs and the like, where the page
+    /// cache is the file.
+    pub fn evict<T>(file: &File, miss: impl Fn() -> Option<T>) -> Option<T> {
         if fstatfs(file).unwrap().f_type != 0xef53 {
-            return false;
+            return None;
         }
         // The kernel keeps a page that it is just looking at.
         let end = Instant::now() + Duration::from_secs(20);
-        while is_cached() {
-            assert!(Instant::now() < end, "the file stays in the page cache");
+        loop {
             fadvise(file, 0, None, Advice::DontNeed).unwrap();
+            if let Some(missed) = miss() {
+                return Some(missed);
+            }
+            assert!(Instant::now() < end, "the file stays in the page cache");
         }
-        true
     }
 
     #[test]
@@ -114,7 +117,7 @@ pub mod tests {
         let slice = FileSlice { file, position: 5000, len: 1_000_000 };
         assert!(slice.is_cached());
         plain.sync_all().unwrap();
-        evict(&plain, || slice.is_cached());
+        evict(&plain, || (!slice.is_cached()).then_some(()));
         slice.load(1 << 20);
         assert!(slice.is_cached());
     }
