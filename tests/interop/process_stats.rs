@@ -17,7 +17,9 @@ impl ProcessStats {
             let line = status.lines().find_map(|line| line.strip_prefix(name)).expect("is there");
             line.split_whitespace().next().and_then(|n| n.parse().ok()).expect("is a number")
         };
-        let descriptors = open_files(pid).len() as u64;
+        // klog opens no pipe, but inherits those that librdkafka has open in the test.
+        let is_own = |target: &&String| !target.starts_with("pipe:");
+        let descriptors = open_files(pid).iter().filter(is_own).count() as u64;
         ProcessStats { rss_kib: field("VmRSS:"), descriptors, threads: field("Threads:") }
     }
 }
