@@ -2,7 +2,7 @@
 //! present completely, and aborted ones are not visible. A transaction with an unknown outcome is present
 //! completely or not at all.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
@@ -227,8 +227,9 @@ fn findings(done: &[Done], found: &BTreeMap<String, usize>) -> Vec<String> {
         };
         (!right).then(|| format!("{name}: {outcome:?}, {count} records, {seen} seen"))
     };
-    let is_known = |name: &String| done.iter().any(|(known, ..)| known == name);
-    let unknown = found.keys().filter(|name| !is_known(name)).map(|name| format!("{name} is seen"));
+    let known: BTreeSet<&String> = done.iter().map(|(name, ..)| name).collect();
+    let unknown =
+        found.keys().filter(|name| !known.contains(name)).map(|name| format!("{name} is seen"));
     done.iter().filter_map(judge).chain(unknown).collect()
 }
 
