@@ -2,9 +2,9 @@
 //! shows whether a record was skipped or a commit lost.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance};
@@ -12,6 +12,7 @@ use rdkafka::message::Message as _;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
 
 use crate::librdkafka::{config, offset_range};
+use crate::supervised::Supervised;
 
 /// The protocols of groups.
 pub const GROUPS: [&str; 2] = ["classic", "consumer"];
@@ -98,15 +99,16 @@ struct History {
     errors: BTreeSet<String>,
 }
 
-/// Numbers the assignments of a member: each rebalance begins a new one. Two members count up from 0 and
-/// from 1 in steps of 2, so that all numbers differ.
+/// The number of a member's assignment. Each rebalance takes one that no member has had.
+#[derive(Default)]
 struct Assignments(AtomicUsize);
 
 impl ClientContext for Assignments {}
 
 impl ConsumerContext for Assignments {
     fn pre_rebalance(&self, _: &BaseConsumer<Assignments>, _: &Rebalance<'_>) {
-        self.0.fetch_add(2, Ordering::Relaxed);
+        static NEXT: AtomicUsize = AtomicUsize::new(0);
+        self.0.store(NEXT.fetch_add(1, Ordering::Relaxed), Ordering::Relaxed);
     }
 }
 
@@ -116,27 +118,26 @@ pub struct GroupLoad {
     topic: &'static str,
     protocol: &'static str,
     history: Arc<Mutex<History>>,
-    stop: Arc<AtomicBool>,
-    members: Vec<JoinHandle<()>>,
+    members: [Supervised; 2],
 }
 
 impl GroupLoad {
     /// `protocol`: `classic` or `consumer`.
     pub fn start(address: &str, topic: &'static str, protocol: &'static str) -> GroupLoad {
-        let (history, stop) = (Arc::<Mutex<History>>::default(), Arc::<AtomicBool>::default());
-        let member = |number| {
-            let consumer = consumer(address, protocol, number);
-            let (history, stop) = (history.clone(), stop.clone());
-            thread::spawn(move || {
+        let history = Arc::<Mutex<History>>::default();
+        let member = |_| {
+            let (address, history) = (address.to_owned(), history.clone());
+            Supervised::start(move || {
+                let (consumer, history) = (consumer(&address, protocol), history.clone());
                 consumer.subscribe(&[topic]).expect("a subscription");
-                while !stop.load(Ordering::Relaxed) {
-                    receive(&consumer, &history);
-                    commit(&consumer, &history);
-                }
+                (consumer, move |consumer: &BaseConsumer<Assignments>| {
+                    receive(consumer, &history);
+                    commit(consumer, &history);
+                })
             })
         };
-        let members = (0..2).map(member).collect();
-        GroupLoad { address: address.to_owned(), topic, protocol, history, stop, members }
+        let members = std::array::from_fn(member);
+        GroupLoad { address: address.to_owned(), topic, protocol, history, members }
     }
 
     /// What the members' clients have reported so far.
@@ -146,22 +147,19 @@ impl GroupLoad {
 
     /// Waits until the group has committed the end of each partition, and checks its history.
     pub fn finish(self, partitions: i32) {
-        let observer = consumer(&self.address, self.protocol, 0);
+        let observer = consumer(&self.address, self.protocol);
         let end = |partition| (partition, offset_range(&observer, self.topic, partition).1);
         let ends: BTreeMap<i32, i64> = (0..partitions).map(end).collect();
         let deadline = Instant::now() + DEADLINE;
         let mut committed = BTreeMap::new();
         while committed != ends && Instant::now() < deadline {
-            assert!(self.members.iter().all(|member| !member.is_finished()), "a member panicked");
+            assert!(!self.members.iter().any(Supervised::has_panicked), "a member panicked");
             thread::sleep(COMMIT_INTERVAL);
             committed = committed_offsets(&observer, self.topic, partitions);
         }
         let protocol = self.protocol;
         assert_eq!(committed, ends, "the {protocol} group commits all records");
-        self.stop.store(true, Ordering::Relaxed);
-        for member in self.members {
-            member.join().expect("a member does not panic");
-        }
+        self.members.into_iter().for_each(Supervised::finish);
         let history = self.history.lock().expect("no member panicked");
         let found = faults(&history.events, &ends);
         assert!(found.is_empty(), "{protocol} group: {} faults, {:?}", found.len(), found[0]);
@@ -169,7 +167,7 @@ impl GroupLoad {
     }
 }
 
-fn consumer(address: &str, protocol: &str, number: usize) -> BaseConsumer<Assignments> {
+fn consumer(address: &str, protocol: &str) -> BaseConsumer<Assignments> {
     let mut settings = config(address);
     settings.set("group.id", format!("{protocol}-group")).set("group.protocol", protocol);
     settings.set("enable.auto.commit", "false").set("auto.offset.reset", "earliest");
@@ -177,8 +175,7 @@ fn consumer(address: &str, protocol: &str, number: usize) -> BaseConsumer<Assign
     if protocol == "classic" {
         settings.set("session.timeout.ms", "6000").set("heartbeat.interval.ms", "500");
     }
-    let assignments = Assignments(AtomicUsize::new(number));
-    settings.create_with_context(assignments).expect("a consumer can be made")
+    settings.create_with_context(Assignments::default()).expect("a consumer can be made")
 }
 
 fn receive(consumer: &BaseConsumer<Assignments>, history: &Mutex<History>) {

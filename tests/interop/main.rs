@@ -50,6 +50,7 @@ mod records;
 mod seed;
 #[path = "../support/signal.rs"]
 mod signal;
+mod supervised;
 mod topic_load;
 mod transactions;
 mod transactor;

@@ -173,7 +173,7 @@ impl Running for Produced {
             findings.retain(|finding| !finding.is_loss());
         }
         assert_none(&findings);
-        let different = seen.and_then(|seen| difference(&seen, &found));
+        let different = seen.iter().flatten().find_map(|seen| difference(seen, &found));
         assert_eq!(different, None, "what a consumer saw, and what is stored there");
     }
 }

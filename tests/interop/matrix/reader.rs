@@ -1,9 +1,8 @@
 //! A consumer that reads a topic while the cluster fails. It must see every record once and in order, and
 //! each at the offset where it stays.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
+use std::sync::{Arc, Mutex};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use rdkafka::consumer::BaseConsumer;
@@ -12,60 +11,75 @@ use super::PARTITIONS;
 use crate::history::RecordLocation;
 use crate::librdkafka::{self, config};
 use crate::load::number_of;
+use crate::supervised::Supervised;
 
+/// For the next record, once the cluster has healed.
 const DEADLINE: Duration = Duration::from_secs(60);
+const POLL: Duration = Duration::from_millis(100);
+
+/// The history of one consumer.
+#[derive(Default)]
+struct Seen {
+    records: Vec<RecordLocation>,
+    positions: [i64; PARTITIONS as usize],
+}
 
 pub struct Reader {
-    stop: Arc<AtomicBool>,
-    thread: JoinHandle<Vec<RecordLocation>>,
+    address: String,
+    topic: &'static str,
+    /// A consumer that takes over reads from the beginning.
+    histories: Arc<Mutex<Vec<Seen>>>,
+    consumer: Supervised,
 }
 
 impl Reader {
     pub fn start(address: &str, topic: &'static str) -> Reader {
-        let stop = Arc::<AtomicBool>::default();
         let mut settings = config(address);
         settings.set("isolation.level", "read_uncommitted").set("socket.timeout.ms", "5000");
         settings.set("reconnect.backoff.max.ms", "100").set("check.crcs", "true");
-        let consumer = librdkafka::consumer(&settings, topic, PARTITIONS);
-        let (stopped, address) = (stop.clone(), address.to_owned());
-        let thread = thread::spawn(move || read(&consumer, &stopped, || ends(&address, topic)));
-        Reader { stop, thread }
+        let histories = Arc::<Mutex<Vec<Seen>>>::default();
+        let shared = histories.clone();
+        let consumer = Supervised::start(move || {
+            let (histories, mut all) = (shared.clone(), shared.lock().expect("no panic"));
+            let own = all.len();
+            all.push(Seen::default());
+            let read = move |consumer: &BaseConsumer| {
+                let Some(record) = librdkafka::next_despite_errors(consumer, POLL) else { return };
+                let number = number_of(record.value.as_deref().unwrap_or_default());
+                let (partition, offset) = (record.partition, record.offset);
+                let seen = &mut histories.lock().expect("no panic")[own];
+                seen.records.push(RecordLocation { number, partition, offset });
+                seen.positions[partition as usize] = offset + 1;
+            };
+            (librdkafka::consumer(&settings, topic, PARTITIONS), read)
+        });
+        Reader { address: address.to_owned(), topic, histories, consumer }
     }
 
-    /// Waits until the consumer has reached the present end of each partition. Returns its records.
-    pub fn finish(self) -> Vec<RecordLocation> {
-        self.stop.store(true, Ordering::Relaxed);
-        self.thread.join().expect("the consumer sees every record, with the bytes that were sent")
+    /// Waits until the consumer has reached the present end of each partition. Returns its records, after
+    /// those of each consumer that it has replaced.
+    pub fn finish(self) -> Vec<Vec<RecordLocation>> {
+        let ends = ends(&self.address, self.topic);
+        let (mut positions, mut since) = (self.positions(), Instant::now());
+        while positions.iter().zip(&ends).any(|(position, end)| position < end) {
+            assert!(!self.consumer.has_panicked(), "a consumer saw bytes that were not sent");
+            assert!(
+                since.elapsed() < DEADLINE,
+                "what a consumer saw ends at {positions:?}, not {ends:?}"
+            );
+            thread::sleep(POLL);
+            if self.positions() != positions {
+                (positions, since) = (self.positions(), Instant::now());
+            }
+        }
+        self.consumer.finish();
+        let mut histories = self.histories.lock().expect("no panic");
+        histories.iter_mut().map(|seen| std::mem::take(&mut seen.records)).collect()
     }
-}
 
-fn read(
-    consumer: &BaseConsumer,
-    stop: &AtomicBool,
-    ends: impl FnOnce() -> Vec<i64>,
-) -> Vec<RecordLocation> {
-    let mut seen = Vec::new();
-    let mut poll = |positions: &mut [i64]| {
-        let wait = Duration::from_millis(100);
-        let Some(record) = librdkafka::next_despite_errors(consumer, wait) else { return };
-        let number = number_of(record.value.as_deref().unwrap_or_default());
-        let (partition, offset) = (record.partition, record.offset);
-        seen.push(RecordLocation { number, partition, offset });
-        positions[partition as usize] = offset + 1;
-    };
-    let mut positions = [0; PARTITIONS as usize];
-    while !stop.load(Ordering::Relaxed) {
-        poll(&mut positions);
+    fn positions(&self) -> [i64; PARTITIONS as usize] {
+        self.histories.lock().expect("no panic").last().expect("a consumer").positions
     }
-    let (ends, deadline) = (ends(), Instant::now() + DEADLINE);
-    while positions.iter().zip(&ends).any(|(position, end)| position < end) {
-        assert!(
-            Instant::now() < deadline,
-            "what a consumer saw ends at {positions:?}, not {ends:?}"
-        );
-        poll(&mut positions);
-    }
-    seen
 }
 
 /// The high watermarks, from a client that has met no fault.
