@@ -25,7 +25,7 @@ const FAULTS: &[Fault] = &[
     ("kill the leader",                 crashes::kill_leader),
     ("kill all",                        crashes::kill_all),
     ("pause the leader",                crashes::pause_leader),
-    ("slow a link",                     partitions::slow_link),
+    ("slow a link",                     partitions::slow_any_link),
     ("isolate the leader",              partitions::isolate_leader),
     ("one-way partition",               partitions::cut_one_way),
     ("majority ring",                   partitions::ring),

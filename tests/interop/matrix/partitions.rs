@@ -1,5 +1,6 @@
 //! Rows whose network is cut or slow.
 
+use std::ops::Range;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -16,14 +17,16 @@ use crate::raw::Raw;
 
 /// The host of the clients.
 const CLIENTS: usize = 0;
+/// A slow link carries fewer kbit/s than the producers write.
+const SLOW: Range<u32> = 300..800;
 
-/// Row 5. The link to a broker carries less than the producers write. The broker falls out of sync, and
-/// the cluster continues.
+/// Row 5. The link to a broker is slow, but not that to the active controller. The broker falls out of sync,
+/// and the cluster continues.
 pub fn slow_link(scene: &mut Scene) {
-    let slow = scene.some_leader();
-    let brokers = &scene.cluster.brokers;
+    let (active, brokers) = (scene.cluster.active_controller(), &scene.cluster.brokers);
+    let slow = (active + scene.random.random_range(1..brokers.len())) % brokers.len();
     let (id, witness) = (brokers[slow].id, brokers[(slow + 1) % brokers.len()].address.clone());
-    let (topic, kbit) = (scene.topics[0].name, scene.random.random_range(300..800));
+    let (topic, kbit) = (scene.topics[0].name, scene.random.random_range(SLOW));
     scene.network().clone().slow_during(slow + 1, kbit, || {
         until("the slow broker is out of sync", || {
             let partitions = Raw::connect(&witness).describe(topic).partitions;
@@ -31,6 +34,15 @@ pub fn slow_link(scene: &mut Scene) {
         });
         scene.progress();
     });
+}
+
+/// The link to any host is slow for a while. The loads may wait for its end: a leader behind it stays
+/// the leader while its heartbeats arrive, and an active controller behind it fences the other brokers.
+pub fn slow_any_link(scene: &mut Scene) {
+    let (slow, kbit) = (scene.some_leader(), scene.random.random_range(SLOW));
+    let time = SESSION * scene.random.random_range(2..10);
+    scene.network().slow_during(slow + 1, kbit, || thread::sleep(time));
+    scene.progress();
 }
 
 /// Row 6. Sometimes clients still reach the old leader, which must acknowledge nothing any more.
