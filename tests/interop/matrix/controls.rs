@@ -39,7 +39,9 @@ fn missing_protection_against_duplicates_is_found() {
 
 #[test]
 fn missing_protection_by_markers_is_found() {
-    assert_found("Markers", 12, &["transactions stay open", " seen", "Stuck(", "Lost { key"]);
+    let faults =
+        ["transactions stay open", " seen", "Stuck(", "Lost { key", "Repeated(", "AbortedVisible("];
+    assert_found("Markers", 12, &faults);
 }
 
 #[test]
