@@ -71,6 +71,13 @@ impl Network {
         self.cut(other, one);
     }
 
+    /// Ends the cuts between two hosts.
+    pub fn join(&self, one: usize, other: usize) {
+        let (one, other) = (&self.hosts[one], &self.hosts[other]);
+        one.reach(&[(other, other.hardware())]);
+        other.reach(&[(one, one.hardware())]);
+    }
+
     /// Parts a host from all others, and from the test.
     pub fn isolate(&self, number: usize) {
         (0..self.hosts.len()).filter(|other| *other != number).for_each(|it| self.part(number, it));

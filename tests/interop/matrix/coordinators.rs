@@ -28,6 +28,17 @@ pub fn kill_group_coordinator(scene: &mut Scene) {
     scene.cluster.brokers[coordinator].start();
 }
 
+/// Row 11. A group moves away from its coordinator, which is cut off. Clients reach the old one again
+/// before it learns of its successor.
+pub fn isolate_group_coordinator(scene: &mut Scene) {
+    let group = *GROUPS.choose(&mut scene.random).expect("a group");
+    let coordinator = coordinator(scene, &format!("{group}-group"), 0);
+    scene.isolate(coordinator);
+    thread::sleep(5 * SESSION);
+    scene.network().join(CLIENTS, coordinator + 1);
+    thread::sleep(SESSION);
+}
+
 /// Row 12. The coordinator dies or stands still while transactions end, or a leader that misses markers.
 pub fn lose_transaction_coordinator(scene: &mut Scene) {
     let is_coordinator: bool = scene.random.random();

@@ -52,6 +52,8 @@ pub struct Topic {
     pub is_compacted: bool,
 }
 
+/// The topic that the groups read.
+pub const GROUPED: &str = "grouped";
 /// A partition begins a new segment every few seconds.
 const SHORT_SEGMENTS: (&str, &str) = ("segment.ms", "3000");
 const COMPACT: [(&str, &str); 3] =
@@ -64,7 +66,7 @@ pub const TOPICS: &[Topic] = &[
     topic(Load::Tx, "transactions", &[SHORT_SEGMENTS]),
     topic(Load::Ctp, SOURCE, &[]),
     topic(Load::Ctp, TARGET, &[]),
-    topic(Load::Grp, "grouped", &[]),
+    topic(Load::Grp, GROUPED, &[]),
     Topic { load: Load::Cmp, name: "compacted", configs: &COMPACT, is_compacted: true },
 ];
 
@@ -118,8 +120,8 @@ impl Load {
                 [Client::FranzGo, Client::ConfluentKafka],
             )),
             Load::Grp => Box::new(Grouped {
-                producer: ClientLoad::start(&address, "grouped", PARTITIONS, None),
-                groups: GROUPS.map(|it| GroupLoad::start(&address, "grouped", it)),
+                producer: ClientLoad::start(&address, GROUPED, PARTITIONS, None),
+                groups: GROUPS.map(|it| GroupLoad::start(&address, GROUPED, it)),
             }),
             Load::Lo => Box::new(Watch::start(&address, &topics.collect::<Vec<_>>())),
             Load::Adm => Box::new(TopicLoad::start(&address)),
@@ -198,7 +200,7 @@ impl Running for Grouped {
         assert_none(&check(
             Promise::Once,
             &acked,
-            &read_all(&cluster.bootstrap(), &target("grouped")),
+            &read_all(&cluster.bootstrap(), &target(GROUPED)),
         ));
         self.groups.into_iter().for_each(|group| group.finish(PARTITIONS));
     }

@@ -71,6 +71,7 @@ const ROWS: &[Row] = &[
     row(9,  "controller killed, isolated",           &[Rw, Adm, Lo], 5, (5, 1),  HOSTS,      partitions::lose_controller),
     row(10, "client cut while the leader dies",      &[Id],          3, (50, 2), HOSTS,      partitions::kill_unheard),
     row(11, "group coordinator killed and moved",    &[Grp],         3, (50, 2), Processes,  coordinators::kill_group_coordinator),
+    row(11, "group coordinator isolated",            &[Grp, Lo],     3, (5, 2),  HOSTS,      coordinators::isolate_group_coordinator),
     row(12, "transaction coordinator killed, paused", &[Tx, Ctp],    3, (50, 25), Processes, coordinators::lose_transaction_coordinator),
     row(13, "the network delays EndTxn",             &[Tx],          3, (50, 25), HOSTS,     coordinators::delay_end),
     row(14, "a second producer with the same id",    &[Tx, Ctp],     3, (50, 25), Processes, coordinators::take_over),

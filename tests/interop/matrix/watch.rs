@@ -12,6 +12,7 @@ use klog::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOff
 use klog::wire::metadata::{MetadataRequest, MetadataRequestTopic};
 use klog::wire::offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup};
 
+use super::loads::GROUPED;
 use crate::cluster_groups::GROUPS;
 
 const PAUSE: Duration = Duration::from_millis(100);
@@ -19,6 +20,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const PATIENCE: Duration = Duration::from_millis(500);
 /// The latest offset.
 const END: i64 = -1;
+const OFFSETS: &str = "__consumer_offsets";
 
 /// A number of a partition that only grows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,8 +65,12 @@ impl Watch {
         let (stopped, bootstrap) = (stop.clone(), bootstrap.to_owned());
         let topics: Vec<String> = topics.iter().map(|&topic| topic.to_owned()).collect();
         let thread = thread::spawn(move || {
-            let mut observer =
-                Observer { topics, leaders: BTreeMap::new(), marks: Marks::default() };
+            let mut observer = Observer {
+                topics,
+                leaders: BTreeMap::new(),
+                offsets_partitions: 0,
+                marks: Marks::default(),
+            };
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.expect("a runtime can be made").block_on(async {
                 let mut addresses = bootstrap.split(',').cycle();
@@ -84,6 +90,15 @@ impl Watch {
         let first = marks.faults.iter().take(10).cloned().collect::<Vec<_>>().join("\n");
         assert!(marks.faults.is_empty(), "{} marks went back:\n{first}", marks.faults.len());
         assert!(!marks.largest.is_empty(), "the leaders have answered");
+        for group in 0..GROUPS.len() {
+            let has = |wanted| {
+                marks.largest.keys().any(|(topic, _, mark)| topic == GROUPED && *mark == wanted)
+            };
+            assert!(
+                has(Mark::Committed(group)) || !has(Mark::HighWatermark),
+                "the coordinators have answered"
+            );
+        }
     }
 }
 
@@ -91,6 +106,8 @@ struct Observer {
     topics: Vec<String>,
     /// The leader and the epoch of each partition, as the newest metadata has them.
     leaders: BTreeMap<(String, i32), (i32, i32)>,
+    /// 0 until the topic of the groups' offsets exists.
+    offsets_partitions: usize,
     marks: Marks,
 }
 
@@ -101,13 +118,14 @@ impl Observer {
             name: Some(name.as_str().into()),
             ..Default::default()
         };
-        let topics = Some(self.topics.iter().map(topic).collect());
-        let Some(metadata) =
-            ask(address, 12, &MetadataRequest { topics, ..Default::default() }).await
-        else {
-            return;
-        };
+        let topics = Some(self.topics.iter().chain([&OFFSETS.to_owned()]).map(topic).collect());
+        let request =
+            MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
+        let Some(metadata) = ask(address, 12, &request).await else { return };
         for topic in &metadata.topics {
+            if topic.name.as_deref() == Some(OFFSETS) {
+                self.offsets_partitions = self.offsets_partitions.max(topic.partitions.len());
+            }
             for partition in topic.partitions.iter().filter(|it| it.leader_id >= 0) {
                 let name = topic.name.as_ref().expect("the request names topics").to_string();
                 let known = self.leaders.entry((name, partition.partition_index)).or_default();
@@ -121,36 +139,48 @@ impl Observer {
             for mark in [Mark::HighWatermark, Mark::LastStableOffset] {
                 self.note_ends(broker.node_id, &address, mark).await;
             }
-            self.note_commits(&address).await;
+            self.note_commits(broker.node_id, &address).await;
         }
     }
 
-    /// Notes the commits of the groups that this broker coordinates.
-    async fn note_commits(&mut self, address: &str) {
-        let group = |protocol: &&str| OffsetFetchRequestGroup {
-            group_id: format!("{protocol}-group").into(),
-            member_epoch: -1,
-            topics: None,
-            ..Default::default()
-        };
-        let groups = GROUPS.iter().map(group).collect();
-        let request = OffsetFetchRequest { groups, ..Default::default() };
-        let Some(response) = ask(address, 9, &request).await else { return };
-        let groups = response.groups.iter().enumerate().filter(|(_, group)| group.error_code == 0);
-        for (at, topic) in
-            groups.flat_map(|(at, group)| group.topics.iter().map(move |it| (at, it)))
-        {
-            for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
-                let (mark, offset) = (Mark::Committed(at), it.committed_offset);
-                self.marks.note(&topic.name, it.partition_index, mark, offset);
+    /// Notes the commits of the groups that this broker coordinates. OffsetFetch has no epoch, so a former
+    /// coordinator that does not know of its successor would answer with the commits that it had.
+    async fn note_commits(&mut self, broker: i32, address: &str) {
+        for (at, protocol) in GROUPS.iter().enumerate() {
+            let id = format!("{protocol}-group");
+            if self.coordinator(&id) != Some(broker) {
+                continue;
+            }
+            let group = OffsetFetchRequestGroup {
+                group_id: id.into(),
+                member_epoch: -1,
+                topics: None,
+                ..Default::default()
+            };
+            let request = OffsetFetchRequest { groups: vec![group], ..Default::default() };
+            let Some(response) = ask(address, 9, &request).await else { return };
+            let groups = response.groups.iter().filter(|group| group.error_code == 0);
+            for topic in groups.flat_map(|group| &group.topics) {
+                for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
+                    let (mark, offset) = (Mark::Committed(at), it.committed_offset);
+                    self.marks.note(&topic.name, it.partition_index, mark, offset);
+                }
             }
         }
+    }
+
+    /// The leader of the partition that Java's hash of the group's id selects.
+    fn coordinator(&self, group: &str) -> Option<i32> {
+        let hash =
+            group.bytes().fold(0_i32, |hash, it| hash.wrapping_mul(31).wrapping_add(it.into()));
+        let partition = (hash.unsigned_abs() as usize).checked_rem(self.offsets_partitions)?;
+        Some(self.leaders.get(&(OFFSETS.to_owned(), i32::try_from(partition).ok()?))?.0)
     }
 
     async fn note_ends(&mut self, broker: i32, address: &str, mark: Mark) {
         let mut topics: BTreeMap<&str, Vec<ListOffsetsPartition>> = BTreeMap::new();
         for ((topic, partition), (leader, epoch)) in &self.leaders {
-            if *leader == broker {
+            if *leader == broker && topic != OFFSETS {
                 topics.entry(topic).or_default().push(ListOffsetsPartition {
                     partition_index: *partition,
                     // A former leader that does not know of its successor refuses a newer epoch.
