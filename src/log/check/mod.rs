@@ -310,10 +310,6 @@ impl Log {
                 self.log_missing_records(at, to, end);
             }
         }
-        if sealed && self.segments[at].unchecked.is_empty() {
-            // The checks after a start visit all segments, and most are not read soon.
-            self.files.forget(self.segments[at].path());
-        }
         Ok(())
     }
 

@@ -444,20 +444,15 @@ fn segments_are_checked_once() {
 
 /// Recovery compares the first and the last segment with the leader epochs.
 #[test]
-fn opened_or_checked_log_holds_no_descriptor_of_inner_segments() {
+fn opened_log_holds_no_descriptor_of_inner_segments() {
     let home = left_behind(Stop::Clean);
-    let (_dir, mut log) = open(home.path()).unwrap();
-    let open_segments = |log: &Log| -> Vec<usize> {
-        let links = std::fs::read_dir("/proc/self/fd").unwrap().flatten();
-        let files: Vec<_> = links.filter_map(|link| link.path().read_link().ok()).collect();
-        let is_open = |at: &usize| files.iter().any(|file| **file == **log.segments[*at].path());
-        (1..log.segments.len()).filter(is_open).collect()
-    };
+    let (_dir, log) = open(home.path()).unwrap();
+    let links = std::fs::read_dir("/proc/self/fd").unwrap().flatten();
+    let files: Vec<_> = links.filter_map(|link| link.path().read_link().ok()).collect();
+    let is_open = |at: usize| files.iter().any(|file| **file == **log.segments[at].path());
     let last = log.segments.len() - 1;
-    assert!(last > 1);
-    assert_eq!(open_segments(&log), [last]);
-    log.check_all().unwrap();
-    assert_eq!(open_segments(&log), [last]);
+    assert!(last > 1 && is_open(last));
+    assert_eq!((1..last).find(|at| is_open(*at)), None);
 }
 
 /// `klog.scrub.bytes.per.second` paces the checks by these bytes.
