@@ -216,7 +216,8 @@ impl Log {
     }
 
     /// Lets a log whose only segment is empty and has the base offset `base` begin at `start`. The
-    /// new segment is durable before the old one goes: a log without segments would be a lost one.
+    /// file is renamed, so that a crash leaves exactly one. Without segments the log would be a lost
+    /// one; with two it would claim the offsets between them.
     fn move_empty_log(
         &mut self,
         base: Offset,
@@ -225,8 +226,11 @@ impl Log {
     ) -> Result<(), StorageError> {
         if base != start {
             let segment = Segment::empty(&self.folder, start.get());
-            segment.file(&self.files)?;
+            let old = self.segments[0].path();
             self.unsynced_names.change();
+            let renamed = self.os.disk.rename(old, segment.path());
+            renamed.map_err(StorageError::at("rename", &**old))?;
+            self.files.forget(old);
             self.unsynced_names.sync(&*self.os.disk, &self.folder)?;
             self.segments = vec![segment];
         }

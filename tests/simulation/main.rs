@@ -56,6 +56,13 @@ fn replica_survives_elections_and_crashes() {
     run(Subject::LogReplica, 100..6000, &events);
 }
 
+/// A replica lost power while it emptied its log, and then claimed offsets that it did not have.
+#[test]
+fn replica_survives_seed_1988() {
+    let finding = Subject::LogReplica.run(1988, Trace::default()).finding;
+    assert_eq!(finding.map(|it| it.detail), None);
+}
+
 /// Runs a simulation for as many seeds as the range begins with, or ends with if `KLOG_LONG` is set.
 /// Together they must have all `events`.
 fn run(subject: Subject, few_or_many: std::ops::Range<u64>, events: &[&str]) {

@@ -3,6 +3,7 @@
 
 use super::*;
 use crate::log::file_names::LEADER_EPOCH_CHECKPOINT;
+use crate::os::sim::SimOs;
 use crate::record::split_fetched;
 
 /// The records of a Fetch response from `from` on: the last batch is cut after `max_bytes`.
@@ -176,6 +177,34 @@ fn emptied_log_begins_where_it_is_told() {
         let log = open(&folder);
         assert_eq!(ends(&log), (start, start + 6, Some(LeaderEpoch::ZERO)));
         assert_reads_all(&log);
+    }
+}
+
+/// Otherwise the replica would fetch from its end, and never get the records below.
+#[test]
+fn log_that_loses_power_while_it_is_emptied_has_all_offsets_it_claims() {
+    let is_emptied_within = |start: i64, steps: u64| {
+        let sim = SimOs::new(steps, NOW);
+        let open = || {
+            let files = Arc::new(FileCache::new(sim.os().disk, 16));
+            let (folder, recovery) = ("/events-0".into(), RecoveryStart::default());
+            Log::open(&sim.os(), &files, folder, partition(), config(1000), recovery).unwrap().0
+        };
+        let mut log = open();
+        log.truncate_fully_to(Offset::new(100), NOW).unwrap();
+        fill(&mut log, 15);
+        log.flush_plan().unwrap().unwrap().run().unwrap();
+        sim.disk.cut_power_after(steps);
+        let emptied = log.truncate_fully_to(Offset::new(start), NOW);
+        sim.disk.crash(steps);
+        let mut log = open();
+        log.check_all().unwrap();
+        let records = 2 * split_fetched(fetch(&log, log.start(), usize::MAX)).count() as i64;
+        assert_eq!(log.start().plus(records), log.end(), "to {start}, after {steps} steps");
+        emptied.is_ok()
+    };
+    for start in [7, 5000] {
+        assert!((0..1000).any(|steps| is_emptied_within(start, steps)));
     }
 }
 
