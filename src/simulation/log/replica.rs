@@ -118,12 +118,14 @@ impl World {
         let end = spans.map_or(bound, |stored| stored.base().clamp(start, bound));
         let history = &mut self.history;
         history.synced = history.synced.min(end);
-        if end == start {
+        // Without records to remove, nothing is written.
+        let is_emptied = end == start && start < old;
+        if is_emptied {
             // The log becomes empty, and begins anywhere if that fails.
             (history.synced, history.checkpointed_start) = (0, 0);
         }
         let truncated = running.log.truncate_to(Offset::new(bound));
-        if truncated.is_ok() && end == start {
+        if truncated.is_ok() && is_emptied {
             history.synced = end;
         }
         self.note_truncated(truncated.is_ok(), end);
