@@ -156,8 +156,10 @@ impl Member {
             decisions.abandon();
         }
         let Status { role, epoch, leader } = status;
+        let is_news = self.logged_epoch != Some(epoch) && self.raft.voters().latest().len() > 1;
         match leader.filter(|_| !matches!(role, "resigned" | "prospective")) {
-            Some(leader) if self.raft.voters().latest().len() > 1 => {
+            Some(leader) if is_news => {
+                self.logged_epoch = Some(epoch);
                 tracing::info!(%epoch, "node {leader} leads the controllers");
             }
             _ => {

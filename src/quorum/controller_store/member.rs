@@ -11,7 +11,7 @@ use tokio::sync::{oneshot, watch};
 use super::decisions::Decisions;
 use super::peers::Peers;
 use super::{Decided, Message, QuorumSettings, quorum_view};
-use crate::base::{Offset, with_causes};
+use crate::base::{LeaderEpoch, Offset, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
 use crate::os::Os;
@@ -50,6 +50,9 @@ pub struct Member {
     pub(super) active_epoch: watch::Sender<Option<i32>>,
     /// Whether the last change failed on a full disk. The error is logged once.
     pub(super) is_full: bool,
+    /// The last epoch whose leader was logged. A node that cannot reach the leader becomes its
+    /// follower again after each pre-vote.
+    pub(super) logged_epoch: Option<LeaderEpoch>,
 }
 
 impl Member {
@@ -94,6 +97,7 @@ impl Member {
             published,
             active_epoch,
             is_full: false,
+            logged_epoch: None,
         };
         member.published.apply(Some(&member.image), member.applied.get());
         member.step(Input::Time)?;
