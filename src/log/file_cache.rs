@@ -48,8 +48,7 @@ impl FileCache {
         };
         // Without the lock: creating a file may be slow, and every append to any partition takes
         // the lock.
-        let file =
-            self.disk.open(path, OpenMode::Create).map_err(StorageError::at("open", &**path))?;
+        let file = self.open(path)?;
         let mut state = self.state.lock();
         // A file that was renamed or removed in the meantime must not be cached under its old name.
         if state.forgotten == forgotten {
@@ -62,8 +61,19 @@ impl FileCache {
         Ok(file)
     }
 
+    /// Like [`FileCache::get`], but adds nothing to the cache: for work that visits each of many
+    /// files once.
+    pub fn get_once(&self, path: &Path) -> Result<Arc<dyn DiskFile>, StorageError> {
+        let cached = self.state.lock().open.get(path).map(|(file, _)| file.clone());
+        cached.map_or_else(|| self.open(path), Ok)
+    }
+
+    fn open(&self, path: &Path) -> Result<Arc<dyn DiskFile>, StorageError> {
+        self.disk.open(path, OpenMode::Create).map_err(StorageError::at("open", path))
+    }
+
     /// Closes the files that were not used since the last call. Otherwise each segment that was ever
-    /// written or checked would hold a descriptor until the cache is full.
+    /// written or read would hold a descriptor until the cache is full.
     pub fn close_idle(&self) {
         let mut state = self.state.lock();
         let clock = state.clock;
@@ -74,7 +84,7 @@ impl FileCache {
         drop(idle);
     }
 
-    /// Call this after the file was renamed or removed.
+    /// Closes a file that is not needed soon. Required after the file was renamed or removed.
     pub fn forget(&self, path: &Path) {
         let mut state = self.state.lock();
         state.forgotten += 1;

@@ -188,7 +188,11 @@ impl Log {
         if self.offline {
             return;
         }
+        let first = self.first_unflushed(self.recovery_point.get());
         self.recovery_point = self.recovery_point.max(up_to).min(self.end);
+        // Nothing is written to these any more. A replica that catches up seals one after the other.
+        let durable = self.segments.iter().take(self.first_unflushed(self.recovery_point.get()));
+        durable.skip(first).for_each(|segment| self.files.forget(segment.path()));
         self.unsettled_markers.settle(self.settled());
         self.assert_invariants();
         // With its indexes on disk, recovery need not scan the active segment. A failure costs only

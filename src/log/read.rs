@@ -100,8 +100,12 @@ impl Log {
                 out.segment_end = None;
                 break;
             }
-            let next = self.segments.get(at + 1).map_or(self.end.get(), |next| next.base);
-            out.segment_end = Some(next);
+            let next = self.segments.get(at + 1).map(|next| next.base);
+            if next.is_some() {
+                // The reader goes on to the next segment, and may read thousands.
+                self.files.forget(segment.path());
+            }
+            out.segment_end = Some(next.unwrap_or(self.end.get()));
         }
         Ok(out)
     }

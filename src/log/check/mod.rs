@@ -468,7 +468,8 @@ impl Log {
         Ok(SegmentCheck {
             disk: self.os.disk.clone(),
             is_sealed: at + 1 < self.segments.len(),
-            file: segment.file(&self.files)?,
+            // The checks after a start visit all segments, and most are not read soon.
+            file: self.files.get_once(segment.path())?,
             path: segment.path().clone(),
             folder: self.folder.clone(),
             epochs: self.epochs.clone(),
