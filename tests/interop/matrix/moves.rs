@@ -13,7 +13,10 @@ use rand::seq::SliceRandom;
 use super::PARTITIONS;
 use super::scene::Scene;
 use crate::cluster_load::SESSION;
-use crate::kafka_cluster::KafkaNode;
+use crate::kafka_cluster::{KafkaNode, until};
+
+/// The least progress of new replicas within one deadline.
+const STEP_BYTES: u64 = 10 << 20;
 
 /// Row 23. All partitions move to three of five brokers while one of these is cut off and another dies. Then
 /// they have all replicas again.
@@ -30,6 +33,27 @@ pub fn reassign(scene: &mut Scene) {
     scene.reconnect();
     brokers.sort_unstable();
     move_to(scene, &brokers);
+    // The time of the copy grows with the logs, so each step of it has its own deadline.
+    let mut missing = missing_bytes(scene);
+    while missing > 2 * STEP_BYTES {
+        let less = || Some(missing_bytes(scene)).filter(|now| now + STEP_BYTES < missing);
+        missing = until("the new replicas copy more", less);
+    }
+}
+
+/// How much less the emptiest broker has than the fullest, without compacted topics.
+fn missing_bytes(scene: &Scene) -> u64 {
+    let stored = |broker: &KafkaNode| -> u64 {
+        let topics = scene.topics.iter().filter(|topic| !topic.is_compacted);
+        let folders = topics.flat_map(|topic| {
+            (0..PARTITIONS).map(|partition| broker.partition_folder(topic.name, partition))
+        });
+        let files = folders.flat_map(fs::read_dir).flatten().flatten();
+        let segments = files.filter(|file| file.path().extension().is_some_and(|it| it == "log"));
+        segments.flat_map(|file| file.metadata()).map(|file| file.len()).sum()
+    };
+    let sizes: Vec<u64> = scene.cluster.brokers.iter().map(stored).collect();
+    sizes.iter().max().zip(sizes.iter().min()).map_or(0, |(most, least)| most - least)
 }
 
 fn move_to(scene: &mut Scene, brokers: &[usize]) {
