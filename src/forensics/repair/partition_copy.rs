@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::file_copy::{copy, copy_modified_time, link_or_copy};
-use super::filler_batch::filler_batch;
 use super::segment_copy::{self, CopiedSegment};
 use super::swapped_segments::match_segments_to_names;
 use super::{Change, LostOffsets, Options, RepairError, RepairedPartition, topic_id};
@@ -183,7 +182,7 @@ pub fn copy_partition(
     if source.segments.is_empty() && known_end > source.log_start {
         repaired.lost.push(whole_log_lost(source, known_end));
         if let Some(target) = target {
-            write_filler_segment(disk, target, (source.log_start, known_end))?;
+            write_filler_segment(source, epochs.as_ref(), target)?;
         }
     }
     if let Some(target) = target {
@@ -201,16 +200,29 @@ fn whole_log_lost(source: &PartitionSource<'_>, end: i64) -> LostOffsets {
     LostOffsets { file, first: source.log_start, last: Some(end - 1), position: 0, end: 0, detail }
 }
 
-/// Writes a segment with one filler batch, so that new records do not reuse the lost offsets.
+/// Writes a segment of filler batches, so that new records do not reuse the lost offsets.
 fn write_filler_segment(
-    disk: &dyn Disk,
+    source: &PartitionSource<'_>,
+    epochs: Option<&LeaderEpochs>,
     target: &Path,
-    (first, end): (i64, i64),
 ) -> Result<(), StorageError> {
-    let last = (end - 1).min(first.saturating_add(i64::from(i32::MAX)));
-    let path = path_in(target, first, LOG_SUFFIX);
-    let written = disk.write(&path, &filler_batch(first, last, 0)).and_then(|file| file.sync_all());
-    written.map_err(StorageError::at("write", path))
+    let base = source.log_start;
+    let path = path_in(target, base, LOG_SUFFIX);
+    let file = source.disk().open(&path, OpenMode::Create);
+    let file = file.map_err(StorageError::at("create", &path))?;
+    // The file is still empty, so the copy finds all offsets missing.
+    let empty = segment_copy::SegmentSource {
+        path: &path,
+        file: file.clone(),
+        bounds: SegmentBounds { base, limit: i64::MAX },
+        known_end: source.known_end().min(base.saturating_add(i64::from(i32::MAX))),
+        compacted: false,
+        log_start: base,
+        epochs,
+        progress: &|_| {},
+    };
+    segment_copy::copy(&empty, Some(&*file))?;
+    file.sync_all().map_err(StorageError::at("fsync", &path))
 }
 
 fn copy_segment(

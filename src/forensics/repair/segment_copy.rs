@@ -12,6 +12,7 @@ use crate::forensics::offset_order::{OrderedScan, Placement, SegmentBounds};
 use crate::forensics::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
 use crate::log::{LeaderEpochs, StorageError};
 use crate::os::DiskFile;
+use crate::record::BatchHeader;
 use crate::record::layout::{CRC_AT, LEADER_EPOCH_AT};
 
 /// Bytes per read.
@@ -90,12 +91,30 @@ impl SegmentCopier<'_> {
         while let Some((item, order)) = ordered.next()? {
             match item {
                 ScanItem::Gap(gap) => self.gap(&gap, ordered.peek_first())?,
+                ScanItem::Batch(scanned) if self.belongs_at_known_end(&scanned, size) => {
+                    self.batch(&scanned, Placement::Misplaced { first: Some(self.expected) })?;
+                }
                 ScanItem::Batch(scanned) => self.batch(&scanned, order)?,
             }
         }
         self.end(size)?;
         self.copied.end = self.expected;
         Ok(self.copied)
+    }
+
+    /// Whether this is the last batch of the log, its offsets are too high, and it would exactly
+    /// fill the log up to its known end. No later batch can contradict these offsets.
+    fn belongs_at_known_end(&self, scanned: &ScannedBatch, size: u64) -> bool {
+        let SegmentSource { bounds, known_end, compacted, .. } = *self.source;
+        let is_last = bounds.limit == i64::MAX && scanned.found.end() == size;
+        let fills = |header: &BatchHeader| {
+            known_end.checked_sub(self.expected) == Some(i64::from(header.last_offset_delta) + 1)
+        };
+        is_last
+            && !compacted
+            && self.damage.is_none()
+            && scanned.first_offset() > self.expected
+            && scanned.found.header.as_ref().is_some_and(fills)
     }
 
     fn batch(&mut self, scanned: &ScannedBatch, order: Placement) -> io::Result<()> {

@@ -45,8 +45,8 @@ pub fn check(
     }
 }
 
-/// Reports epochs that differ from the checkpoint. A single difference is an error in the batch,
-/// several are an error in the checkpoint.
+/// Reports epochs that differ from the checkpoint. A single difference is an error in the batch.
+/// Several, or an epoch that begins within a batch, are an error in the checkpoint.
 fn others(path: &Path, reports: &[SegmentReport], findings: &mut Findings) {
     let others: Vec<(&SegmentReport, &EpochMismatch)> = reports
         .iter()
@@ -54,21 +54,22 @@ fn others(path: &Path, reports: &[SegmentReport], findings: &mut Findings) {
         .collect();
     match others.as_slice() {
         [] => {}
-        [(report, other)] => {
-            let EpochMismatch { position, offset, found, known } = **other;
+        [(report, other)] if !other.is_split => {
+            let EpochMismatch { position, offset, found, known, .. } = **other;
             let detail = format!("leader epoch {found}, expected {known}");
             findings.add(&report.path, FindingKind::EpochOrder, position + 12, offset, detail);
         }
         [(report, other), ..] => {
-            let EpochMismatch { position, offset, found, known } = **other;
+            let EpochMismatch { position, offset, found, known, .. } = **other;
             let more = match others.len() {
-                2 => "1 more batch".to_owned(),
-                64.. => "many batches".to_owned(),
-                count => format!("{} more batches", count - 1),
+                1 => String::new(),
+                2 => "; 1 more batch differs too".to_owned(),
+                64.. => "; many batches differ too".to_owned(),
+                count => format!("; {} more batches differ too", count - 1),
             };
             let segment = report.path.display();
             let detail = format!(
-                "epoch {known} at offset {offset}, but {segment} has epoch {found} at byte {position}; {more} differ too"
+                "epoch {known} at offset {offset}, but {segment} has epoch {found} at byte {position}{more}"
             );
             findings.add(path, FindingKind::Checkpoint, None, offset, detail);
         }

@@ -293,11 +293,14 @@ impl SegmentCheck<'_> {
         }
         self.report.epochs = Some((first, found));
         let Some(epochs) = self.job.epochs.filter(|_| found != -1) else { return };
-        for offset in [header.base_offset, header.last_offset()] {
-            let known = epochs.of(Offset::new(offset.max(0))).map(|epoch| epoch.get());
+        let of = |offset: i64| epochs.of(Offset::new(offset.max(0))).map(|epoch| epoch.get());
+        let ends = [header.base_offset, header.last_offset()].map(|offset| (offset, of(offset)));
+        let is_split = ends[0].1.is_some() && ends[0].1 != ends[1].1;
+        for (offset, known) in ends {
             if let Some(known) = known.filter(|known| *known != found) {
                 if self.report.other_epochs.len() < KEPT_AT_MOST {
-                    self.report.other_epochs.push(EpochMismatch { position, offset, found, known });
+                    let mismatch = EpochMismatch { position, offset, found, known, is_split };
+                    self.report.other_epochs.push(mismatch);
                 }
                 break;
             }

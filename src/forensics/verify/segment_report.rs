@@ -21,6 +21,8 @@ pub struct EpochMismatch {
     pub offset: i64,
     pub found: i32,
     pub known: i32,
+    /// The checkpoint begins an epoch within the batch, which no leader does.
+    pub is_split: bool,
 }
 
 /// Maximum length of the lists in a report.

@@ -116,6 +116,6 @@ pub fn is_damaged_json(disk: &dyn Disk, path: &Path) -> Result<bool, StorageErro
 
 fn json_error(disk: &dyn Disk, path: &Path) -> Result<Option<serde_json::Error>, StorageError> {
     let bytes = read_text(disk, path)?.filter(|bytes| !bytes.is_empty());
-    let read = bytes.map(|bytes| serde_json::from_slice::<serde::de::IgnoredAny>(&bytes));
+    let read = bytes.map(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes));
     Ok(read.and_then(Result::err))
 }

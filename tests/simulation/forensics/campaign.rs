@@ -6,6 +6,7 @@ use std::path::Path;
 
 use klog::base::{BrokerId, TopicId};
 use klog::forensics::repair::{self, repair_in_place};
+use klog::forensics::{Finding, FindingKind};
 use klog::log::MetaProperties;
 use klog::record::layout::{MAX_TIMESTAMP_AT, RECORD_COUNT_AT};
 
@@ -35,6 +36,13 @@ fn named(seed: u64) -> World {
 fn is_left(corruption: &Corruption) -> bool {
     let ends = ["meta.properties", "partition.metadata"];
     corruption.files.iter().all(|name| ends.iter().any(|end| name.ends_with(end)))
+}
+
+/// Whether the checkpoint begins an epoch one batch early or late. Damage to the epoch of this batch
+/// leaves the same files.
+fn is_taken_for_a_batch(corruption: &Corruption, found: &[Finding]) -> bool {
+    corruption.files.iter().all(|name| name.ends_with("leader-epoch-checkpoint"))
+        && matches!(found, [only] if only.kind == FindingKind::EpochOrder)
 }
 
 fn repair_all(world: &World) {
@@ -94,7 +102,7 @@ fn run(seed: u64) -> Option<&'static str> {
     repair_all(&world);
     let left = wrong(&os);
     assert!(left.is_empty() || is_left(&corruption), "left: {left:#?}");
-    if !is_left(&corruption) {
+    if !is_left(&corruption) && !is_taken_for_a_batch(&corruption, &found) {
         check_served(&world, &corruption);
     }
     None
@@ -103,9 +111,11 @@ fn run(seed: u64) -> Option<&'static str> {
 #[test]
 fn detectable_damage_is_found_and_repaired() {
     const FOUND: &str = "found";
+    // Some damage that cannot be found occurs once in thousands of seeds.
+    const LONG: u64 = 8000;
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     let mut failed = Vec::new();
-    let all = seeds(2000, 40);
+    let all = seeds(LONG, 40);
     for seed in all.clone() {
         match std::panic::catch_unwind(|| run(seed)) {
             Ok(reason) => *counts.entry(reason.unwrap_or(FOUND)).or_default() += 1,
@@ -114,8 +124,28 @@ fn detectable_damage_is_found_and_repaired() {
     }
     eprintln!("{} seeds: {counts:#?}", all.end - all.start);
     assert!(failed.is_empty(), "KLOG_SEED= one of {failed:?} replays what failed");
-    if all.end - all.start >= 2000 {
+    if all.end - all.start >= LONG {
         let met = counts.keys().filter(|reason| **reason != FOUND).count();
         assert!(met >= 10, "the campaign meets few of what cannot be found: {counts:#?}");
     }
+}
+
+#[test]
+fn last_batch_with_too_high_offsets_gets_its_own_back() {
+    assert_eq!(run(3015), None);
+}
+
+#[test]
+fn lost_log_is_filled_with_its_leader_epochs() {
+    assert_eq!([3918, 4772].map(run), [None; 2]);
+}
+
+#[test]
+fn shutdown_mark_that_is_not_utf_8_is_found() {
+    assert_eq!(run(4734), None);
+}
+
+#[test]
+fn epoch_that_begins_within_a_batch_is_repaired() {
+    assert_eq!(run(6970), None);
 }
