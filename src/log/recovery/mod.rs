@@ -144,6 +144,8 @@ impl Log {
             }
             None => log.make_durable(&bases, recovery)?,
         }
+        // Recovery has read the beginning of each leader epoch, and the batches of producers.
+        log.segments.iter().rev().skip(1).for_each(|sealed| files.forget(sealed.path()));
         log.confirmed_start = log.start;
         log.unsettled_markers = UnsettledMarkers::none_below(log.end);
         log.jitter_ms = log.draw_jitter();

@@ -450,16 +450,15 @@ fn open_segments(log: &Log) -> Vec<usize> {
     (0..log.segments.len()).filter(is_open).collect()
 }
 
-/// Recovery compares the first and the last segment with the leader epochs.
 #[test]
-fn opened_or_checked_log_holds_no_descriptor_of_inner_segments() {
+fn opened_or_checked_log_holds_no_descriptor_of_sealed_segments() {
     let home = left_behind(Stop::Clean);
     let (_dir, mut log) = open(home.path()).unwrap();
     let last = log.segments.len() - 1;
     assert!(last > 1);
-    assert_eq!(open_segments(&log), [0, last]);
+    assert_eq!(open_segments(&log), [last]);
     log.check_all().unwrap();
-    assert_eq!(open_segments(&log), [0, last]);
+    assert_eq!(open_segments(&log), [last]);
 }
 
 #[test]
