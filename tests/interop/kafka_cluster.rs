@@ -1,7 +1,7 @@
 //! A cluster of controllers and brokers on free ports, each a process of its own. Each node is Apache
 //! Kafka or klog. The nodes reach each other through proxies, so that a test can cut their links.
 //!
-//! `KLOG_NODE_LOGS` names a folder that keeps the logs of the last cluster.
+//! `KLOG_NODE_LOGS` names a folder that keeps the logs of the last cluster, and all its files after a failure.
 
 use std::process::Command;
 use std::sync::Arc;

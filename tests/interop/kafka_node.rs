@@ -269,7 +269,12 @@ impl Drop for KafkaNode {
             child.wait().ok();
         }
         if let Some(folder) = std::env::var_os("KLOG_NODE_LOGS") {
-            fs::copy(self.folder.join("log"), Path::new(&folder).join(self.id.to_string())).ok();
+            let copy = Path::new(&folder).join(self.id.to_string());
+            fs::copy(self.folder.join("log"), &copy).ok();
+            if thread::panicking() {
+                let data = copy.with_extension("files");
+                Command::new("cp").arg("-aT").args([&self.folder, &data]).status().ok();
+            }
         }
         if thread::panicking() {
             eprintln!("--- the log of node {} ends with\n{}", self.id, self.log_tail());
