@@ -1,5 +1,6 @@
 mod at_end;
 mod damage;
+mod descriptors;
 mod epochs;
 mod follower;
 mod missing_files;
