@@ -171,8 +171,9 @@ impl TransactionCoordinator {
         for at in partitions {
             match self.markers.write(&at.topic, at.partition.get(), marker) {
                 Ok(durable) => waits.extend(durable),
-                // The topic was deleted.
-                Err(ErrorCode::UnknownTopicOrPartition) => {}
+                // The topic was deleted. In a cluster, the replica may have moved to another broker
+                // instead; the metadata tells at the next attempt.
+                Err(ErrorCode::UnknownTopicOrPartition) if self.peers.is_none() => {}
                 Err(code) => done = done.and(judge(id, at, code)),
             }
         }
