@@ -62,6 +62,11 @@ pub enum EndDecision {
 }
 
 impl Transaction {
+    /// The producer that has the transactional id now.
+    pub fn producer(&self) -> ProducerIdAndEpoch {
+        ProducerIdAndEpoch { id: self.producer_id, epoch: self.epoch }
+    }
+
     /// Assigns the transactional id to a producer, with an epoch that fences the previous one.
     /// `known` is the present state of the id.
     ///

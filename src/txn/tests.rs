@@ -27,13 +27,9 @@ fn t(partition: i32) -> TopicPartition {
     TopicPartition::from_wire("t", partition).unwrap()
 }
 
-fn producer(of: &Transaction) -> ProducerIdAndEpoch {
-    ProducerIdAndEpoch { id: of.producer_id, epoch: of.epoch }
-}
-
 fn ongoing(version: TxnVersion) -> Transaction {
     let known = first();
-    known.add(producer(&known), &[t(0)], version, NOW).unwrap().unwrap()
+    known.add(known.producer(), &[t(0)], version, NOW).unwrap().unwrap()
 }
 
 fn end(
@@ -46,7 +42,7 @@ fn end(
 }
 
 fn ends(known: &Transaction, commit: bool, version: TxnVersion) -> Transaction {
-    match end(known, producer(known), commit, version) {
+    match end(known, known.producer(), commit, version) {
         Ok(EndDecision::Ends(next)) => next,
         other => panic!("{other:?}"),
     }
@@ -68,7 +64,7 @@ fn new_producer_fences_the_previous_one() {
     let old = first();
     let new = ready(&old, init_request(None));
     assert_eq!(new.epoch, 1);
-    let added = new.add(producer(&old), &[t(0)], TxnVersion::V2, NOW);
+    let added = new.add(old.producer(), &[t(0)], TxnVersion::V2, NOW);
     assert_eq!(added, Err(ErrorCode::ProducerFenced));
     // A producer that recovers from an error (KIP-360) is fenced too.
     let again = Transaction::init(Some(&new), init_request(Some((7, 0))), TxnVersion::V2, NOW);
@@ -99,11 +95,11 @@ fn open_transaction_is_aborted_before_a_new_producer_starts() {
 #[test]
 fn transaction_begins_with_its_first_partition() {
     let open = ongoing(TxnVersion::V0);
-    assert_eq!(open.add(producer(&open), &[t(0)], TxnVersion::V0, NOW), Ok(None));
-    let more = open.add(producer(&open), &[t(1)], TxnVersion::V0, NOW + 5).unwrap().unwrap();
+    assert_eq!(open.add(open.producer(), &[t(0)], TxnVersion::V0, NOW), Ok(None));
+    let more = open.add(open.producer(), &[t(1)], TxnVersion::V0, NOW + 5).unwrap().unwrap();
     assert_eq!((more.partitions.len(), more.started_at), (2, NOW));
-    assert_eq!(more.verify(producer(&more), &t(1)), Ok(()));
-    let unknown = more.verify(producer(&more), &t(9));
+    assert_eq!(more.verify(more.producer(), &t(1)), Ok(()));
+    let unknown = more.verify(more.producer(), &t(9));
     assert_eq!(unknown, Err(ErrorCode::TransactionAbortable));
 }
 
@@ -111,25 +107,25 @@ fn transaction_begins_with_its_first_partition() {
 fn version_0_keeps_the_epoch_when_a_transaction_ends() {
     let ending = ends(&ongoing(TxnVersion::V0), true, TxnVersion::V0);
     assert_eq!((ending.state, ending.epoch), (TxnState::PrepareCommit, 0));
-    let twice = end(&ending, producer(&ending), true, TxnVersion::V0);
+    let twice = end(&ending, ending.producer(), true, TxnVersion::V0);
     assert_eq!(twice, Err(ErrorCode::ConcurrentTransactions.into()));
     let done = ending.complete(NOW);
-    assert_eq!(end(&done, producer(&done), true, TxnVersion::V0), Ok(EndDecision::Done));
-    let other = end(&done, producer(&done), false, TxnVersion::V0);
+    assert_eq!(end(&done, done.producer(), true, TxnVersion::V0), Ok(EndDecision::Done));
+    let other = end(&done, done.producer(), false, TxnVersion::V0);
     assert_eq!(other, Err(ErrorCode::InvalidTxnState.into()));
 }
 
 #[test]
 fn version_2_fences_a_late_end_by_its_epoch() {
     let open = ongoing(TxnVersion::V2);
-    let was = producer(&open);
+    let was = open.producer();
     let done = ends(&open, true, TxnVersion::V2).complete(NOW);
     assert_eq!(done.epoch, 1);
     assert_eq!(end(&done, was, true, TxnVersion::V2), Ok(EndDecision::Done), "a retry");
     let opposite = end(&done, was, false, TxnVersion::V2);
     assert_eq!(opposite, Err(ErrorCode::InvalidTxnState.into()));
     // The retry arrives after the next transaction has begun.
-    let next = done.add(producer(&done), &[t(1)], TxnVersion::V2, NOW).unwrap().unwrap();
+    let next = done.add(done.producer(), &[t(1)], TxnVersion::V2, NOW).unwrap().unwrap();
     assert_eq!(end(&next, was, true, TxnVersion::V2), Err(ErrorCode::ProducerFenced.into()));
     let late = next.add(was, &[t(2)], TxnVersion::V2, NOW);
     assert_eq!(late, Err(ErrorCode::ProducerFenced));
@@ -139,7 +135,7 @@ fn version_2_fences_a_late_end_by_its_epoch() {
 fn abort_without_a_transaction_bumps_the_epoch() {
     let aborted = ends(&first(), false, TxnVersion::V2).complete(NOW);
     assert_eq!((aborted.state, aborted.epoch), (TxnState::CompleteAbort, 1));
-    let commit = end(&first(), producer(&first()), true, TxnVersion::V2);
+    let commit = end(&first(), first().producer(), true, TxnVersion::V2);
     assert_eq!(commit, Err(ErrorCode::InvalidTxnState.into()));
 }
 
@@ -147,7 +143,7 @@ fn abort_without_a_transaction_bumps_the_epoch() {
 fn exhausted_epochs_rotate_the_producer_id() {
     let last = with_epoch(Transaction::LAST_EPOCH, ongoing(TxnVersion::V2));
     let request = EndRequest {
-        producer: producer(&last),
+        producer: last.producer(),
         commit: true,
         version: TxnVersion::V2,
         new_producer_id: Some(8),

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use klog::base::TopicId;
 use klog::net::ConnectionSettings;
+use klog::wire::find_coordinator::FindCoordinatorRequest;
 use klog::wire::metadata::MetadataResponsePartition;
 use tempfile::TempDir;
 
@@ -176,6 +177,16 @@ impl KafkaCluster {
             let active = running.describe_cluster(2).controller_id;
             self.controllers.iter().position(|node| node.id == active && node.is_responsive())
         })
+    }
+
+    /// The index of the broker that coordinates a group (type 0) or a transactional id (type 1), as
+    /// the broker `asked` knows it.
+    pub fn coordinator(&self, asked: usize, key: &str, key_type: i8) -> Option<usize> {
+        let coordinator_keys = vec![key.into()];
+        let request = FindCoordinatorRequest { coordinator_keys, key_type, ..Default::default() };
+        let mut response = Raw::connect(&self.brokers[asked].address).call(4, &request);
+        let found = response.coordinators.remove(0);
+        self.brokers.iter().position(|it| found.error_code == 0 && it.id == found.node_id)
     }
 
     /// Waits until all partitions of these topics have `count` in-sync replicas, as all running

@@ -73,6 +73,7 @@ mod cluster_observer;
 mod cluster_secured;
 mod cluster_secured_cli;
 mod cluster_throttle;
+mod cluster_txns;
 mod compaction;
 mod crash;
 mod damage;

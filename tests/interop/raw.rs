@@ -66,6 +66,14 @@ impl Raw {
         closed
     }
 
+    /// Whether the broker neither answers nor closes the connection for this time.
+    pub fn is_silent_for(&mut self, time: Duration) -> bool {
+        self.stream.set_read_timeout(Some(time)).expect("a deadline can be set");
+        let peeked = self.stream.peek(&mut [0; 1]);
+        self.stream.set_read_timeout(Some(DEADLINE)).expect("a deadline can be set");
+        peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
+    }
+
     /// Whether the connection ends, after any remaining data.
     pub fn ends(&mut self) -> bool {
         let mut piece = vec![0; 1 << 16];

@@ -94,6 +94,8 @@ impl Worker {
             let outcome = self.transact(&ready, &name, count);
             if outcome != Ok(Outcome::Unknown) {
                 producer = Some(ready);
+            } else {
+                println!("the outcome of {name} is unknown");
             }
             let outcome = outcome.unwrap_or(Outcome::Aborted);
             if outcome == Outcome::Committed {
@@ -188,7 +190,10 @@ fn end_or(call: impl Fn() -> Result<(), KafkaError>) -> Result<(), Option<RDKafk
             Err(KafkaError::Transaction(error)) if error.is_retriable() => {
                 assert!(Instant::now() < deadline, "{error}");
             }
-            Err(KafkaError::Transaction(error)) => return Err(Some(error)),
+            Err(KafkaError::Transaction(error)) => {
+                println!("a transaction has failed: {error}");
+                return Err(Some(error));
+            }
             Err(_) => return Err(None),
         }
     }

@@ -29,11 +29,13 @@ const TRANSACTION_ABORTABLE: i16 = 120;
 /// The first version of Produce that adds partitions to the transaction, and the last one before
 /// it.
 const V2: i16 = 12;
-const V1: i16 = 11;
+pub const V1: i16 = 11;
+/// The last version of EndTxn that does not tell one transaction of a producer from the next.
+pub const OLD: i16 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug)]
-struct Producer {
+pub struct Producer {
     transactional_id: String,
     id: i64,
     epoch: i16,
@@ -42,7 +44,7 @@ struct Producer {
 
 impl Producer {
     /// Initializes a producer. Waits for the coordinator, and until an open transaction is aborted.
-    fn init(raw: &mut Raw, transactional_id: &str) -> Producer {
+    pub fn init(raw: &mut Raw, transactional_id: &str) -> Producer {
         let end = Instant::now() + DEADLINE;
         let request = InitProducerIdRequest {
             transactional_id: Some(transactional_id.into()),
@@ -76,7 +78,7 @@ impl Producer {
     }
 
     /// Produces a record to a partition, and returns the error code.
-    fn produce(&mut self, raw: &mut Raw, version: i16, partition: i32) -> i16 {
+    pub fn produce(&mut self, raw: &mut Raw, version: i16, partition: i32) -> i16 {
         let mut request = produce_to("t", partition, &self.batch("v"));
         (request.acks, request.transactional_id) =
             (-1, Some(self.transactional_id.as_str().into()));
@@ -86,7 +88,7 @@ impl Producer {
         code
     }
 
-    fn end_request(&self, committed: bool) -> EndTxnRequest {
+    pub fn end_request(&self, committed: bool) -> EndTxnRequest {
         EndTxnRequest {
             transactional_id: self.transactional_id.as_str().into(),
             producer_id: self.id,
@@ -96,7 +98,7 @@ impl Producer {
         }
     }
 
-    fn end(&mut self, raw: &mut Raw, version: i16, committed: bool) -> i16 {
+    pub fn end(&mut self, raw: &mut Raw, version: i16, committed: bool) -> i16 {
         let response = raw.call(version, &self.end_request(committed));
         if response.error_code == 0 && version >= 5 {
             (self.id, self.epoch, self.sequence) =
@@ -117,7 +119,7 @@ impl Producer {
         }
     }
 
-    fn add(&self, raw: &mut Raw, partitions: Vec<i32>) -> i16 {
+    pub fn add(&self, raw: &mut Raw, partitions: Vec<i32>) -> i16 {
         let topic = AddPartitionsToTxnTopic { name: "t".into(), partitions, ..Default::default() };
         let request = AddPartitionsToTxnRequest {
             v3_and_below_transactional_id: self.transactional_id.as_str().into(),
@@ -216,10 +218,8 @@ fn late_end_does_not_end_the_next_transaction() {
     until_stable(&broker, "t", 1);
 }
 
-/// Until version 5, EndTxn does not tell one transaction of a producer from the next.
 #[test]
 fn late_end_of_an_older_client_does_not_end_the_next_transaction() {
-    const OLD: i16 = 4;
     let (broker, mut cut) = with_topic(klog_with(KlogOnly::LateEnd, &[]), 1);
     let mut producer = Producer::init(&mut cut, "a");
     assert_eq!(producer.add(&mut cut, vec![0]), 0);

@@ -15,12 +15,12 @@ pub fn handle(call: Call<EndTxnRequest>) -> Reply<EndTxnResponse> {
         version: if version >= 5 { TxnVersion::V2 } else { TxnVersion::V0 },
         new_producer_id: None,
     };
-    if !node.transactions.note_end(&request.transactional_id, &ask, origin.connected) {
-        // A client that still waits for the answer asks again on its next connection.
+    let connected = origin.connected;
+    if node.transactions.is_late_end(&request.transactional_id, &ask, connected) {
         return Reply::Close;
     }
     Reply::later(async move {
-        match node.transactions.end(&request.transactional_id, ask).await {
+        match node.transactions.end(&request.transactional_id, ask, connected).await {
             Ok(ProducerIdAndEpoch { id, epoch }) => {
                 EndTxnResponse { producer_id: id, producer_epoch: epoch, ..Default::default() }
             }

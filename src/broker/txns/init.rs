@@ -42,7 +42,7 @@ impl TransactionCoordinator {
                         epoch = next.epoch,
                         "initialized a transactional producer"
                     );
-                    return Ok(ProducerIdAndEpoch { id: next.producer_id, epoch: next.epoch });
+                    return Ok(next.producer());
                 }
                 // If the abort completes quickly, the client need not retry.
                 Ok((InitDecision::Aborts(_), _)) => {

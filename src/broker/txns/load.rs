@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use bytestring::ByteString;
 use tokio::task::JoinHandle;
@@ -32,7 +33,7 @@ impl TransactionCoordinator {
     ) {
         let now = || self.context.partitions_now(CoordinatorTopic::Transactions);
         let to_load = self.partitions.follow(now);
-        let coordinator = self.clone();
+        let (coordinator, won) = (self.clone(), Instant::now());
         if !self.started.swap(true, Ordering::AcqRel) && self.context.is_single_node() {
             let groups = groups.clone();
             tokio::spawn(async move {
@@ -40,20 +41,20 @@ impl TransactionCoordinator {
                     // The panic hook has reported any panic there. Transactions load all the same.
                     let _ = loaded.await;
                 }
-                tokio::task::spawn_blocking(move || coordinator.load_all(&groups, to_load));
+                tokio::task::spawn_blocking(move || coordinator.load_all(&groups, to_load, won));
             });
             return;
         }
         if to_load.iter().all(Leadership::is_empty) {
             // No client of a new topic should have to retry.
-            to_load.into_iter().for_each(|leadership| self.serve(leadership, BTreeMap::new()));
+            to_load.into_iter().for_each(|leadership| self.serve(leadership, won, BTreeMap::new()));
             return;
         }
         tokio::task::spawn_blocking(move || {
             let Some(partitioner) = coordinator.partitions.partitioner() else { return };
             for leadership in to_load {
                 if let Some(loaded) = coordinator.read(leadership, partitioner) {
-                    coordinator.serve(loaded.leadership, loaded.transactions);
+                    coordinator.serve(loaded.leadership, won, loaded.transactions);
                 }
             }
         });
@@ -61,7 +62,7 @@ impl TransactionCoordinator {
 
     /// Loads all transactional ids of the cluster, and ends orphaned transactions. No id is served
     /// before the end, so no transaction begins meanwhile. Blocking.
-    fn load_all(&self, groups: &GroupCoordinator, to_load: Vec<Leadership>) {
+    fn load_all(&self, groups: &GroupCoordinator, to_load: Vec<Leadership>, won: Instant) {
         let Some(partitioner) = self.partitions.partitioner() else {
             return end_orphaned(self, &[], &HashMap::new());
         };
@@ -79,7 +80,7 @@ impl TransactionCoordinator {
                     outcomes.insert(producer_id, outcome);
                 }
             }
-            let loaded = TxnPartition::new(partition.leadership, partition.transactions);
+            let loaded = TxnPartition::new(partition.leadership, won, partition.transactions);
             partitions.push(Arc::new(loaded));
         }
         move_misplaced_offsets(self, groups, &partitions);
@@ -114,8 +115,13 @@ impl TransactionCoordinator {
         None
     }
 
-    fn serve(&self, leadership: Leadership, transactions: BTreeMap<ByteString, Transaction>) {
-        let partition = TxnPartition::new(leadership.clone(), transactions);
+    fn serve(
+        &self,
+        leadership: Leadership,
+        won: Instant,
+        transactions: BTreeMap<ByteString, Transaction>,
+    ) {
+        let partition = TxnPartition::new(leadership.clone(), won, transactions);
         self.partitions.loaded(&leadership, Ok(Arc::new(partition)));
     }
 }

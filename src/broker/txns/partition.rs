@@ -22,8 +22,9 @@ pub struct CoordinatedTxn {
     pub outcome_durable: Durable,
     /// Whether a task is writing the markers.
     pub is_finishing: bool,
-    /// The producer that has sent EndTxn, and the newest connection that did, by its time.
-    pub ended_by: Option<(ProducerIdAndEpoch, Instant)>,
+    /// A producer, and the time of the oldest connection that may bring its EndTxn: the one that
+    /// brought the last, or any since this broker became the coordinator.
+    pub ends_since: Option<(ProducerIdAndEpoch, Instant)>,
     /// Set on removal from its [`TxnPartition`]. A request that still holds the id tells its client
     /// to retry.
     pub deleted: bool,
@@ -38,14 +39,20 @@ pub struct TxnPartition {
 }
 
 impl TxnPartition {
-    /// The partition with the transactions that were loaded from it.
-    pub fn new(leadership: Leadership, loaded: BTreeMap<ByteString, Transaction>) -> TxnPartition {
+    /// The partition with the transactions that were loaded from it. `won` is when the leadership
+    /// began: until then, their producers may have ended transactions at another coordinator.
+    pub fn new(
+        leadership: Leadership,
+        won: Instant,
+        loaded: BTreeMap<ByteString, Transaction>,
+    ) -> TxnPartition {
         // Other brokers may not hear of an outcome that could still be lost.
         let committed = leadership.until_committed();
         let ending = loaded.iter().filter(|(_, state)| state.state.is_ending());
         let unfinished = ending.map(|(id, _)| id.clone()).collect();
         let coordinated = |state: Transaction| CoordinatedTxn {
             outcome_durable: committed.clone().filter(|_| state.state.is_ending()),
+            ends_since: Some((state.producer(), won)),
             state: Some(state),
             ..CoordinatedTxn::default()
         };

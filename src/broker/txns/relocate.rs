@@ -14,7 +14,7 @@ use crate::broker::coordinator_topic::{CoordinatorTopic, Unwritable};
 use crate::broker::groups::{GroupCoordinator, MisplacedOffsets};
 use crate::broker::id_partitioner::IdPartitioner;
 use crate::broker::relocation::{MoveError, some_of};
-use crate::txn::{ProducerIdAndEpoch, Transaction, TxnState, encode};
+use crate::txn::{Transaction, TxnState, encode};
 
 /// Writes the newest state of each misplaced id to the right partition. An open transaction that
 /// this state does not know is ended by [`super::orphaned`]. Blocking.
@@ -126,7 +126,7 @@ fn move_offsets(
 ) -> Result<(), ErrorCode> {
     let mut coordinated = found.lock();
     let Some(state) = coordinated.state.clone() else { return Ok(()) };
-    let producer = ProducerIdAndEpoch { id: state.producer_id, epoch: state.epoch };
+    let producer = state.producer();
     let topic = coordinator.context.partitions.topic(CoordinatorTopic::Offsets.name());
     let topic = topic.ok_or(ErrorCode::CoordinatorNotAvailable)?.name.clone();
     let right = PartitionIndex::new(offsets.right_partition);

@@ -3,7 +3,6 @@
 use std::thread;
 use std::time::Duration;
 
-use klog::wire::find_coordinator::FindCoordinatorRequest;
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
@@ -12,7 +11,6 @@ use super::scene::Scene;
 use crate::cluster_groups::GROUPS;
 use crate::cluster_load::SESSION;
 use crate::kafka_cluster::until;
-use crate::raw::Raw;
 use crate::txn_outcomes::{SOCKET_TIMEOUT, WORKERS, intrude, transactional_id};
 
 /// The host of the clients.
@@ -85,11 +83,5 @@ fn some_transaction_coordinator(scene: &mut Scene) -> usize {
 
 /// The broker that coordinates a group (type 0) or a transactional id (type 1).
 fn coordinator(scene: &Scene, key: &str, key_type: i8) -> usize {
-    let keys = vec![key.into()];
-    let request = FindCoordinatorRequest { coordinator_keys: keys, key_type, ..Default::default() };
-    let brokers = &scene.cluster.brokers;
-    until("there is a coordinator", || {
-        let found = Raw::connect(&brokers[0].address).call(4, &request).coordinators.remove(0);
-        brokers.iter().position(|it| found.error_code == 0 && it.id == found.node_id)
-    })
+    until("there is a coordinator", || scene.cluster.coordinator(0, key, key_type))
 }
