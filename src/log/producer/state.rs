@@ -137,7 +137,8 @@ impl ProducerStates {
             let follows = producer.is_none()
                 || got == last.wrapping_add(1).max(0)
                 || Protection::Fencing.is_off();
-            let admitted = awaited.is_none_or(|awaited| awaited.admits(got, nothing_known));
+            // Otherwise the last batch decides alone: a lower sequence was a late copy of an old one.
+            let admitted = !nothing_known || awaited.is_none_or(|awaited| awaited.admits(got));
             if !(follows && admitted || Protection::Duplicates.is_off()) {
                 return Err(AppendError::OutOfOrder { id, got, last });
             }

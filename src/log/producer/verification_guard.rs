@@ -44,10 +44,10 @@ pub struct VerificationState {
 }
 
 impl VerificationState {
-    /// Whether a batch that begins with `sequence` may be the first one. `nothing_known`: no batch
-    /// of the producer is remembered.
-    pub fn admits(&self, sequence: i32, nothing_known: bool) -> bool {
-        sequence <= self.lowest_sequence && (sequence == 0 || !self.bumps_epoch || !nothing_known)
+    /// Whether a batch that begins with `sequence` may be the first one of a producer of which no
+    /// batch is remembered.
+    pub fn admits(&self, sequence: i32) -> bool {
+        sequence <= self.lowest_sequence && (sequence == 0 || !self.bumps_epoch)
     }
 }
 

@@ -144,6 +144,22 @@ fn pending_lower_sequence_is_written_first() {
 }
 
 #[test]
+fn late_copy_of_an_old_batch_does_not_block_the_next_transaction() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = log(dir.path());
+    let first = guard(&mut log, &batch(0, 0), false);
+    for sequence in 0..10 {
+        append(&mut log, &batch(0, sequence), Some(first)).unwrap();
+    }
+    end(&mut log, 0, 1);
+    let late = guard(&mut log, &batch(0, 0), false);
+    let error = append(&mut log, &batch(0, 0), Some(late)).unwrap_err();
+    assert!(matches!(error, AppendError::OutOfOrder { got: 0, .. }), "{error}");
+    let next = guard(&mut log, &batch(0, 10), false);
+    append(&mut log, &batch(0, 10), Some(next)).unwrap();
+}
+
+#[test]
 fn bumped_epoch_starts_at_sequence_zero() {
     for (bumps_epoch, allowed) in [(false, true), (true, false)] {
         let dir = tempfile::tempdir().unwrap();
