@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use klog::base::TopicId;
 use klog::net::ConnectionSettings;
+use klog::wire::api_versions::ApiVersionsRequest;
 use klog::wire::find_coordinator::FindCoordinatorRequest;
 use klog::wire::metadata::MetadataResponsePartition;
 use tempfile::TempDir;
@@ -219,10 +220,13 @@ impl KafkaCluster {
     ) {
         let knows = |node: &KafkaNode| {
             let mut connection = Raw::connect(&node.address);
-            topics.iter().all(|topic| {
-                let partitions = connection.describe(topic).partitions;
-                !partitions.is_empty() && partitions.iter().all(&holds)
-            })
+            // A node listens while it recovers its logs, which a busy disk delays.
+            connection.send(0, &ApiVersionsRequest::default());
+            connection.try_receive::<ApiVersionsRequest>(0).is_some()
+                && topics.iter().all(|topic| {
+                    let partitions = connection.describe(topic).partitions;
+                    !partitions.is_empty() && partitions.iter().all(&holds)
+                })
         };
         until(what, || {
             self.brokers.iter().filter(|node| node.is_responsive()).all(knows).then_some(())

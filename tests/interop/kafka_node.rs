@@ -269,6 +269,7 @@ impl Drop for KafkaNode {
             child.wait().ok();
         }
         if let Some(folder) = std::env::var_os("KLOG_NODE_LOGS") {
+            fs::create_dir_all(&folder).ok();
             let copy = Path::new(&folder).join(self.id.to_string());
             fs::copy(self.folder.join("log"), &copy).ok();
             if thread::panicking() {
