@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rdkafka::config::RDKafkaLogLevel;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance};
 use rdkafka::message::Message as _;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
@@ -103,7 +104,14 @@ struct History {
 #[derive(Default)]
 struct Assignments(AtomicUsize);
 
-impl ClientContext for Assignments {}
+impl ClientContext for Assignments {
+    /// librdkafka says why it has given up a position, unless the group has no offset.
+    fn log(&self, _: RDKafkaLogLevel, facility: &str, message: &str) {
+        if facility == "OFFSET" {
+            println!("{message}");
+        }
+    }
+}
 
 impl ConsumerContext for Assignments {
     fn pre_rebalance(&self, _: &BaseConsumer<Assignments>, _: &Rebalance<'_>) {
@@ -171,7 +179,7 @@ fn consumer(address: &str, protocol: &str) -> BaseConsumer<Assignments> {
     let mut settings = config(address);
     settings.set("group.id", format!("{protocol}-group")).set("group.protocol", protocol);
     settings.set("enable.auto.commit", "false").set("auto.offset.reset", "earliest");
-    settings.set("reconnect.backoff.max.ms", "100");
+    settings.set("reconnect.backoff.max.ms", "100").set_log_level(RDKafkaLogLevel::Warning);
     if protocol == "classic" {
         settings.set("session.timeout.ms", "6000").set("heartbeat.interval.ms", "500");
     }
