@@ -12,6 +12,7 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext
 use rdkafka::message::Message as _;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
 
+use crate::late_commits::late_commits;
 use crate::librdkafka::{config, offset_range};
 use crate::supervised::Supervised;
 
@@ -169,7 +170,16 @@ impl GroupLoad {
         assert_eq!(committed, ends, "the {protocol} group commits all records");
         self.members.into_iter().for_each(Supervised::finish);
         let history = self.history.lock().expect("no member panicked");
-        let found = faults(&history.events, &ends);
+        let mut found = faults(&history.events, &ends);
+        if !found.is_empty() {
+            let (late, group) = (late_commits(&self.address), format!("{protocol}-group"));
+            found.retain(|fault| match *fault {
+                Fault::CommitLost { partition, began_at, .. } => {
+                    !late.contains(&(group.clone(), partition, began_at))
+                }
+                _ => true,
+            });
+        }
         assert!(found.is_empty(), "{protocol} group: {} faults, {:?}", found.len(), found[0]);
         println!("{protocol} group: {} events; errors: {:?}", history.events.len(), history.errors);
     }

@@ -22,6 +22,7 @@ mod java_load;
 mod kafka_cluster;
 mod kafka_node;
 mod klog_only;
+mod late_commits;
 mod librdkafka;
 mod librdkafka_transactor;
 mod librdkafka_transformer;

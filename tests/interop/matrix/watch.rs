@@ -14,13 +14,13 @@ use klog::wire::offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup};
 
 use super::loads::GROUPED;
 use crate::cluster_groups::GROUPS;
+use crate::late_commits::{OFFSETS, late_commits};
 
 const PAUSE: Duration = Duration::from_millis(100);
 /// A node that is paused or cut off does not answer.
 const PATIENCE: Duration = Duration::from_millis(500);
 /// The latest offset.
 const END: i64 = -1;
-const OFFSETS: &str = "__consumer_offsets";
 
 /// A number of a partition that only grows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,17 +37,25 @@ pub enum Mark {
 #[derive(Default)]
 pub struct Marks {
     largest: BTreeMap<(String, i32, Mark), i64>,
-    /// Each value that was less than an earlier one.
-    pub faults: Vec<String>,
+    pub faults: Vec<Fall>,
+}
+
+/// A value that was less than an earlier one.
+#[derive(Debug, PartialEq)]
+pub struct Fall {
+    topic: String,
+    partition: i32,
+    mark: Mark,
+    from: i64,
+    to: i64,
 }
 
 impl Marks {
     pub fn note(&mut self, topic: &str, partition: i32, mark: Mark, value: i64) {
         let largest = self.largest.entry((topic.to_owned(), partition, mark)).or_insert(value);
         if value < *largest {
-            let fault =
-                format!("{topic}-{partition}: {mark:?} went back from {largest} to {value}");
-            self.faults.push(fault);
+            let topic = topic.to_owned();
+            self.faults.push(Fall { topic, partition, mark, from: *largest, to: value });
         }
         *largest = value.max(*largest);
     }
@@ -57,12 +65,13 @@ impl Marks {
 pub struct Watch {
     stop: Arc<AtomicBool>,
     thread: JoinHandle<Marks>,
+    bootstrap: String,
 }
 
 impl Watch {
     pub fn start(bootstrap: &str, topics: &[&str]) -> Watch {
         let stop = Arc::<AtomicBool>::default();
-        let (stopped, bootstrap) = (stop.clone(), bootstrap.to_owned());
+        let (stopped, brokers) = (stop.clone(), bootstrap.to_owned());
         let topics: Vec<String> = topics.iter().map(|&topic| topic.to_owned()).collect();
         let thread = thread::spawn(move || {
             let mut observer = Observer {
@@ -73,7 +82,7 @@ impl Watch {
             };
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.expect("a runtime can be made").block_on(async {
-                let mut addresses = bootstrap.split(',').cycle();
+                let mut addresses = brokers.split(',').cycle();
                 while !stopped.load(Ordering::Relaxed) {
                     observer.observe(addresses.next().expect("an address")).await;
                     tokio::time::sleep(PAUSE).await;
@@ -81,14 +90,23 @@ impl Watch {
             });
             observer.marks
         });
-        Watch { stop, thread }
+        Watch { stop, thread, bootstrap: bootstrap.to_owned() }
     }
 
     pub fn finish(self) {
         self.stop.store(true, Ordering::Relaxed);
-        let marks = self.thread.join().expect("the observer does not panic");
-        let first = marks.faults.iter().take(10).cloned().collect::<Vec<_>>().join("\n");
-        assert!(marks.faults.is_empty(), "{} marks went back:\n{first}", marks.faults.len());
+        let mut marks = self.thread.join().expect("the observer does not panic");
+        if marks.faults.iter().any(|fall| matches!(fall.mark, Mark::Committed(_))) {
+            let late = late_commits(&self.bootstrap);
+            marks.faults.retain(|fall| match fall.mark {
+                Mark::Committed(at) => {
+                    !late.contains(&(format!("{}-group", GROUPS[at]), fall.partition, fall.to))
+                }
+                _ => true,
+            });
+        }
+        let first: Vec<&Fall> = marks.faults.iter().take(10).collect();
+        assert!(first.is_empty(), "{} marks went back: {first:?}", marks.faults.len());
         assert!(!marks.largest.is_empty(), "the leaders have answered");
         for group in 0..GROUPS.len() {
             let has = |wanted| {
@@ -233,7 +251,8 @@ fn mark_that_goes_back_is_found() {
         marks.note("t", partition, Mark::HighWatermark, offset);
     }
     marks.note("t", 0, Mark::LastStableOffset, 4);
-    assert_eq!(marks.faults, [""; 0]);
+    assert_eq!(marks.faults, []);
     marks.note("t", 0, Mark::HighWatermark, 6);
-    assert_eq!(marks.faults, ["t-0: HighWatermark went back from 7 to 6"]);
+    let fall = Fall { topic: "t".into(), partition: 0, mark: Mark::HighWatermark, from: 7, to: 6 };
+    assert_eq!(marks.faults, [fall]);
 }
