@@ -12,6 +12,7 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext
 use rdkafka::message::Message as _;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
 
+use crate::kafka_cluster::until;
 use crate::late_commits::late_commits;
 use crate::librdkafka::{config, offset_range};
 use crate::supervised::Supervised;
@@ -133,6 +134,7 @@ pub struct GroupLoad {
 impl GroupLoad {
     /// `protocol`: `classic` or `consumer`.
     pub fn start(address: &str, topic: &'static str, protocol: &'static str) -> GroupLoad {
+        commit_the_start(address, topic, protocol);
         let history = Arc::<Mutex<History>>::default();
         let member = |_| {
             let (address, history) = (address.to_owned(), history.clone());
@@ -183,6 +185,22 @@ impl GroupLoad {
         assert!(found.is_empty(), "{protocol} group: {} faults, {:?}", found.len(), found[0]);
         println!("{protocol} group: {} events; errors: {:?}", history.events.len(), history.errors);
     }
+}
+
+/// Spares the members the search for the first offset. If its answer is late, librdkafka 2.12.1 repeats
+/// the search at any time, and returns to that offset whatever the group has committed since.
+fn commit_the_start(address: &str, topic: &str, protocol: &str) {
+    let mut settings = config(address);
+    let stranger: BaseConsumer =
+        settings.set("group.id", format!("{protocol}-group")).create().expect("a consumer");
+    until("the group has its first offsets", || {
+        let metadata = stranger.fetch_metadata(Some(topic), DEADLINE).ok()?;
+        let mut start = TopicPartitionList::new();
+        for partition in metadata.topics().first()?.partitions() {
+            start.add_partition_offset(topic, partition.id(), Offset::Offset(0)).expect("valid");
+        }
+        stranger.commit(&start, CommitMode::Sync).ok()
+    });
 }
 
 fn consumer(address: &str, protocol: &str) -> BaseConsumer<Assignments> {
