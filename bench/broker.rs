@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::cgroup::Cgroup;
+use crate::checkout;
 use crate::ports::free_address;
 use crate::raw::Raw;
 use crate::usage::{self, Server};
@@ -42,11 +43,22 @@ impl fmt::Display for Kind {
 pub struct Subject {
     pub kind: Kind,
     pub settings: Vec<String>,
+    /// Another build of klog than that of this checkout.
+    pub binary: Option<PathBuf>,
+}
+
+impl Subject {
+    pub fn klog(&self) -> Command {
+        self.binary.as_ref().map_or_else(checkout::klog, Command::new)
+    }
 }
 
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.kind)?;
+        match &self.binary {
+            Some(binary) => write!(f, "{}", binary.display())?,
+            None => write!(f, "{}", self.kind)?,
+        }
         self.settings.iter().try_for_each(|setting| write!(f, " {setting}"))
     }
 }
@@ -133,12 +145,12 @@ impl Broker {
         let config = home.join("server.properties");
         let mut command = match self.subject.kind {
             Kind::Klog if self.is_node => {
-                let mut command = Command::new(env!("CARGO_BIN_EXE_klog"));
+                let mut command = self.subject.klog();
                 command.args(["serve", "--config"]).arg(config);
                 command
             }
             Kind::Klog => {
-                let mut command = Command::new(env!("CARGO_BIN_EXE_klog"));
+                let mut command = self.subject.klog();
                 command.args(["serve", "--listen", &self.address, "--data-dir"]).arg(self.data());
                 for setting in &self.subject.settings {
                     command.args(["--set", setting]);
@@ -277,7 +289,7 @@ fn format_storage(config: &Path, quorum: &[&str]) -> anyhow::Result<()> {
 
 /// Kafka's JVM, with its jars.
 pub fn java() -> anyhow::Result<Command> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = checkout::root();
     let fetched = || root.join("target/peers/kafka-4.4.0/libs");
     let libs = std::env::var_os("KLOG_KAFKA_LIBS").map_or_else(fetched, PathBuf::from);
     ensure!(libs.exists(), "{} is missing; tests/peers/get fetches it", libs.display());

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{BufWriter, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
@@ -112,7 +112,7 @@ struct Dumped {
 fn dump(subject: &Subject, file: &Path, deep: bool) -> anyhow::Result<Dumped> {
     let mut command = match subject.kind {
         Kind::Klog => {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_klog"));
+            let mut command = subject.klog();
             command.args(["dump-segment", "--batches", "--format", "json"]).arg(file);
             command.args(deep.then_some("--deep"));
             command

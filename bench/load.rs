@@ -8,6 +8,8 @@ use anyhow::ensure;
 use bytes::Bytes;
 use klog::record::Codec;
 
+use crate::checkout;
+
 /// Records for one topic, as fast as they are taken: `values` over and over.
 pub struct Work<'a> {
     pub topic: &'a str,
@@ -37,7 +39,7 @@ pub fn filling(size: usize) -> Vec<u8> {
 /// Real text in pieces of a KiB: klog's own sources and documents, as they are here.
 pub fn text() -> anyhow::Result<Vec<Bytes>> {
     let mut text = Vec::new();
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = checkout::root();
     for folder in ["src", "bin", "docs"] {
         gather(&root.join(folder), &mut text)?;
     }

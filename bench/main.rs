@@ -5,6 +5,8 @@ mod bare;
 mod broker;
 mod cases;
 mod cgroup;
+#[path = "../tests/harness/checkout.rs"]
+mod checkout;
 mod clients;
 mod closed;
 mod cluster;
@@ -24,7 +26,7 @@ mod many;
 mod members;
 mod options;
 mod own;
-#[path = "../tests/support/ports.rs"]
+#[path = "../tests/harness/ports.rs"]
 mod ports;
 mod produce;
 mod raw;

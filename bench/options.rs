@@ -38,6 +38,9 @@ pub struct Options {
     /// Set a key of B's configuration, as `serve --set` does; repeatable. Without --b, A is measured against itself with these
     #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
     pub set_b: Vec<String>,
+    /// Another build of klog for B. Without --b, A is measured against it
+    #[arg(long, value_name = "FILE")]
+    pub binary_b: Option<PathBuf>,
     /// How often to go through A B B A
     #[arg(long, default_value_t = 1)]
     pub rounds: u32,
@@ -152,10 +155,6 @@ pub struct Options {
     /// Records of 1 KiB a second that are written while it returns
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u64).range(1..), help_heading = "cluster-failover")]
     pub live_rate: u64,
-
-    /// cargo bench adds this
-    #[arg(long, hide = true)]
-    bench: bool,
 }
 
 impl Options {
@@ -197,9 +196,10 @@ impl Options {
 
     /// A and B.
     pub fn subjects(&self) -> [Subject; 2] {
-        let other = if self.set_b.is_empty() { Kind::Kafka } else { self.a };
-        let b = Subject { kind: self.b.unwrap_or(other), settings: self.set_b.clone() };
-        [Subject { kind: self.a, settings: Vec::new() }, b]
+        let is_changed = !self.set_b.is_empty() || self.binary_b.is_some();
+        let kind = self.b.unwrap_or(if is_changed { self.a } else { Kind::Kafka });
+        let b = Subject { kind, settings: self.set_b.clone(), binary: self.binary_b.clone() };
+        [Subject { kind: self.a, settings: Vec::new(), binary: None }, b]
     }
 
     pub fn cases(&self) -> Vec<Case> {

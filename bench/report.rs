@@ -6,6 +6,7 @@ use std::process::Command;
 
 use crate::broker::Subject;
 use crate::cases::{Case, ROWS, limit, settings};
+use crate::checkout;
 use crate::figure::{Figure, are_judged};
 use crate::options::Options;
 use crate::table::{Leg, judge, markdown};
@@ -120,9 +121,7 @@ fn in_row(case: Case, row: u8) -> impl Fn(&Figure) -> bool {
 fn command(what: &str) -> String {
     let cases: Vec<String> =
         <Case as clap::ValueEnum>::value_variants().iter().map(|case| case.name()).collect();
-    let rest = std::env::args()
-        .skip(1)
-        .filter(|word| !["--bench", "--all"].contains(&word.as_str()) && !cases.contains(word));
+    let rest = std::env::args().skip(1).filter(|word| word != "--all" && !cases.contains(word));
     let rest: String = rest.map(|word| format!(" {word}")).collect();
     format!("bench/run{what}{rest}")
 }
@@ -130,8 +129,7 @@ fn command(what: &str) -> String {
 /// What the figures depend on; what the system does not tell is left out.
 fn machine(dir: &Path) -> Vec<(&'static str, String)> {
     let output = |program: &str, words: &[&str]| {
-        let output =
-            Command::new(program).args(words).current_dir(env!("CARGO_MANIFEST_DIR")).output();
+        let output = Command::new(program).args(words).current_dir(checkout::root()).output();
         let output = output.ok().filter(|output| output.status.success())?;
         Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
     };

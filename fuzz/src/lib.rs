@@ -1,10 +1,10 @@
-//! Runs a target of `tests/fuzz/` on one input. KLOG_FUZZ_TARGET names the target; `fuzz/run`
+//! Runs a target of `tests/ci/fuzz/` on one input. KLOG_FUZZ_TARGET names the target; `fuzz/run`
 //! sets it.
 
-#[path = "../../tests/wire/memory.rs"]
+#[path = "../../tests/ci/memory.rs"]
 #[allow(dead_code)]
 mod memory;
-#[path = "../../tests/fuzz/targets/mod.rs"]
+#[path = "../../tests/ci/fuzz/targets/mod.rs"]
 mod targets;
 
 use std::sync::LazyLock;

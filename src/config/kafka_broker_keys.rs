@@ -1,5 +1,5 @@
 //! The keys of Apache Kafka's broker that have no effect in klog, with type, default and valid
-//! values. klog reports them in `DescribeConfigs`, and checks changes of them. `tests/interop`
+//! values. klog reports them in `DescribeConfigs`, and checks changes of them. `tests/ci`
 //! compares the table with Kafka's own ConfigDef.
 
 use super::key::Kind::{self, Boolean, Class, Double, Int, List, Long, Password, Short, String};

@@ -1,5 +1,5 @@
 //! The keys of Apache Kafka's broker that klog refuses, because it lacks a feature on which clients
-//! may rely. Kafka's other keys have no effect. `tests/interop` compares these lists with Kafka's
+//! may rely. Kafka's other keys have no effect. `tests/ci` compares these lists with Kafka's
 //! own ConfigDefs.
 
 use super::kafka_broker_keys::{KAFKA_BROKER_KEYS, Update, kafka_broker_key};

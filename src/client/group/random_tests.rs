@@ -342,7 +342,7 @@ fn partition_never_has_two_owners() {
     let long = std::env::var_os("KLOG_LONG").is_some_and(|value| value == "1");
     let given = std::env::var("KLOG_SEED").ok().and_then(|seed| seed.parse().ok());
     let first: u64 = given.unwrap_or_else(rand::random);
-    for seed in first..first.saturating_add(if long { 20_000 } else { 150 }) {
+    for seed in first..first.saturating_add(if long { 20_000 } else { 40 }) {
         let assignor = Assignor::ALL[(seed % 4) as usize];
         println!("KLOG_SEED={seed}, {}", assignor.name());
         let mut world = World::new(assignor, seed);

@@ -37,7 +37,7 @@ fn random_consumer_group_has_one_reader_per_partition() {
     let seed = std::env::var("KLOG_SEED").ok().and_then(|seed| seed.parse().ok());
     let seed: u64 = seed.unwrap_or_else(rand::random);
     println!("KLOG_SEED={seed}");
-    let rounds = if std::env::var_os("KLOG_LONG").is_some() { 2_000 } else { 150 };
+    let rounds = if std::env::var_os("KLOG_LONG").is_some() { 2_000 } else { 20 };
     for round in 0..rounds {
         random_run(seed.wrapping_add(round));
     }

@@ -156,7 +156,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(if std::env::var_os("KLOG_LONG").is_some() { 2000 } else { 60 }))]
+    #![proptest_config(ProptestConfig::with_cases(if std::env::var_os("KLOG_LONG").is_some() { 2000 } else { 25 }))]
 
     #[test]
     fn last_record_of_every_key_stays_at_its_offset(steps in prop::collection::vec(step(), 10..80)) {

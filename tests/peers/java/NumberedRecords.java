@@ -48,7 +48,7 @@ public class NumberedRecords {
         stopping = true;
     }
 
-    /** As `value` in tests/interop/load.rs. */
+    /** As `value` in tests/harness/loads/load.rs. */
     private static byte[] value(long number) {
         byte[] head = (number + " ").getBytes(StandardCharsets.US_ASCII);
         byte[] value = Arrays.copyOf(head, head.length + (int) (number * 37 % 900));

@@ -1,0 +1,8 @@
+//! Consumer groups with the clients of other projects.
+
+pub mod classic;
+mod cli;
+mod consumer_protocol;
+mod kills;
+mod mixed;
+mod mixed_group;

@@ -1,0 +1,19 @@
+//! The second tier, `tests/run --ci`: klog with the clients of other projects, and beside Apache Kafka.
+//!
+//! `KLOG_TEST_BROKER=kafka` runs the same tests against Apache Kafka 4.4.0, to show that they only
+//! ask for Kafka's own behaviour. `klog_only` marks the exceptions. `tests/peers/get` fetches the
+//! clients; a missing client fails its tests.
+
+mod bad_input;
+mod clients;
+mod cluster;
+mod cost;
+mod fuzz;
+mod groups;
+mod memory;
+mod pages;
+mod parity;
+mod security;
+mod storage;
+mod takeover;
+mod transactions;

@@ -1,0 +1,9 @@
+//! Transactions with every client, also while brokers fail.
+
+mod chain;
+mod clients;
+mod crash;
+mod library;
+mod loops;
+pub mod requests;
+mod tools;

@@ -1,0 +1,118 @@
+//! `klog serve --cluster`: the nodes of a cluster on this machine.
+
+use std::io::{BufRead as _, BufReader};
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Stdio};
+
+use klog::os::Os;
+use tempfile::TempDir;
+
+use crate::checkout;
+use crate::raw::Raw;
+use crate::wait::until;
+
+pub struct LocalCluster {
+    process: Child,
+    data: TempDir,
+    /// The address of each node.
+    pub addresses: Vec<String>,
+}
+
+impl LocalCluster {
+    /// Starts a new cluster with these settings, and waits until all nodes listen.
+    pub fn start(nodes: usize, settings: &[&str]) -> LocalCluster {
+        let data = TempDir::new().expect("a directory for the data");
+        let (process, addresses) = run(&data, nodes, &["--base-port", "0"], settings);
+        LocalCluster { process, data, addresses }
+    }
+
+    /// Starts a new cluster whose nodes have the settings of this file.
+    pub fn with_config(nodes: usize, file: &Path) -> LocalCluster {
+        let data = TempDir::new().expect("a directory for the data");
+        let file = file.to_str().expect("a path in UTF-8");
+        let options = ["--base-port", "0", "--config", file];
+        let (process, addresses) = run(&data, nodes, &options, &[]);
+        LocalCluster { process, data, addresses }
+    }
+
+    /// The client properties of an administrator, after [`LocalCluster::with_config`].
+    pub fn admin_properties(&self) -> PathBuf {
+        self.data.path().join("admin.properties")
+    }
+
+    /// Stops all nodes, and starts them again.
+    pub fn restart(&mut self, settings: &[&str]) {
+        self.stop();
+        (self.process, self.addresses) = run(&self.data, self.addresses.len(), &[], settings);
+    }
+
+    pub fn bootstrap(&self) -> String {
+        self.addresses.join(",")
+    }
+
+    fn folder(&self, node: i32) -> PathBuf {
+        self.data.path().join(node.to_string())
+    }
+
+    /// Kills the process of a node. The cluster starts it again.
+    pub fn kill(&self, node: i32) {
+        let lock = self.folder(node).join(".lock");
+        let holder = Os::real().disk.lock_holder(&lock).expect("the lock can be read");
+        let pid = holder.and_then(rustix::process::Pid::from_raw).expect("the node is running");
+        rustix::process::kill_process(pid, rustix::process::Signal::KILL).expect("it is ours");
+    }
+
+    /// The leader of partition 0 of a topic, once the replicas of all its partitions are in sync.
+    pub fn leader_in_sync(&self, topic: &str) -> i32 {
+        until("all replicas are in sync", || {
+            let node = self.addresses.iter().find(|node| TcpStream::connect(node).is_ok())?;
+            let partitions = Raw::connect(node).describe(topic).partitions;
+            let in_sync = partitions.iter().all(|it| it.isr_nodes.len() == it.replica_nodes.len());
+            let first = partitions.iter().find(|it| it.partition_index == 0)?;
+            (in_sync && first.leader_id > 0).then_some(first.leader_id)
+        })
+    }
+
+    /// The leader of the quorum, as the nodes have noted it on disk.
+    pub fn active_controller(&self) -> i32 {
+        let state = |node: i32| {
+            let file = self.folder(node).join("__cluster_metadata-0/quorum-state");
+            let text = std::fs::read(file).ok()?;
+            let state: serde_json::Value = serde_json::from_slice(&text).ok()?;
+            Some((state["leaderEpoch"].as_i64()?, state["leaderId"].as_i64()? as i32))
+        };
+        until("the quorum has a leader", || {
+            let (_, leader) = (1..=self.addresses.len() as i32).filter_map(state).max()?;
+            (leader > 0).then_some(leader)
+        })
+    }
+
+    fn stop(&mut self) {
+        let pid = rustix::process::Pid::from_child(&self.process);
+        let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM); // it may have ended
+        let _ = self.process.wait();
+    }
+}
+
+impl Drop for LocalCluster {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}
+
+fn run(data: &TempDir, nodes: usize, options: &[&str], settings: &[&str]) -> (Child, Vec<String>) {
+    let mut command = checkout::klog();
+    command.args(["serve", "--cluster", &nodes.to_string(), "--data-dir"]).arg(data.path());
+    command.args(options);
+    for setting in settings {
+        command.args(["--set", setting]);
+    }
+    let mut process = command.stdout(Stdio::piped()).spawn().expect("klog can be started");
+    let mut lines = BufReader::new(process.stdout.take().expect("it is piped")).lines();
+    let mut next = || lines.next()?.ok()?.strip_prefix("listening on ").map(str::to_owned);
+    let addresses = (0..nodes).map(|_| next().expect("each node listens")).collect();
+    // Later lines belong to nodes that were started again.
+    std::thread::spawn(move || lines.for_each(drop));
+    (process, addresses)
+}

@@ -1,0 +1,10 @@
+//! The third tier, `tests/run --long`: tests that take long or measure time. They need a quiet machine.
+//! `tests/long/run` lists them, together with the long forms of tests of the other tiers.
+
+mod failover;
+mod matrix;
+mod mixed;
+mod noisy_neighbours;
+mod quorum_failover;
+mod soak;
+mod soak_clients;

@@ -1,0 +1,29 @@
+//! Tests of the command line: real processes, a real broker on a free port, files and pipes.
+
+mod acls;
+mod cluster;
+mod consume;
+mod consume_group;
+mod copy;
+mod dump_segment;
+mod forensics_page;
+mod generated;
+mod groups;
+mod missing_files;
+mod perf_test;
+mod produce;
+mod produce_stuck;
+mod produce_text;
+mod profiles;
+mod quotas;
+mod repair;
+mod round_trip;
+mod serve;
+mod serve_cluster;
+mod simulate;
+mod tables;
+mod terminal;
+mod topics;
+mod transactions;
+mod usage;
+mod users;

@@ -1,0 +1,4 @@
+//! klog's main job, with real clients.
+
+mod kcat;
+mod librdkafka;

@@ -1,0 +1,5 @@
+//! The library, as other programs use it.
+
+mod broker;
+mod client;
+mod released_names;

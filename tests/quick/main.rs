@@ -1,0 +1,9 @@
+//! The first tier, `tests/run`: it needs neither a JVM nor root.
+
+mod architecture;
+mod cli;
+mod clients;
+mod library;
+mod metrics;
+mod package;
+mod simulation;

@@ -1,0 +1,20 @@
+//! The metadata quorum in a simulated cluster: `src/simulation/raft/`.
+
+mod controls;
+
+use klog::simulation::Subject;
+
+#[test]
+fn quorum_keeps_committed_records_through_faults() {
+    let events = [
+        "installed snapshots",
+        "truncations",
+        "voter changes",
+        "new disks",
+        "resignations",
+        "new observers",
+        "ambushes",
+        "rival candidates",
+    ];
+    crate::simulation::run(Subject::Raft, 200..6000, &events);
+}
