@@ -42,8 +42,13 @@ impl CommitWaits {
 
     /// Answers all requests: this broker no longer leads the partition.
     pub fn cancel(&self) {
+        self.fail(|| AppendError::NotLeader);
+    }
+
+    /// Answers all requests with an error.
+    pub fn fail(&self, error: impl Fn() -> AppendError) {
         for waiting in std::mem::take(&mut *self.waiting.lock()) {
-            drop(waiting.done.send(Err(AppendError::NotLeader)));
+            drop(waiting.done.send(Err(error())));
         }
     }
 }

@@ -90,7 +90,7 @@ impl CoordinatorContext {
     /// depends on it.
     ///
     /// # Errors
-    /// `NotLeader` if it does not hold; as [`Partitions::append`].
+    /// `NotLeader` if it does not hold; `NotEnoughReplicas`; as [`Partitions::append`].
     pub fn append(
         &self,
         leadership: &Leadership,
@@ -99,6 +99,7 @@ impl CoordinatorContext {
         guard: Option<VerificationGuard>,
     ) -> Result<(Offset, Durable), AppendError> {
         let Leadership { partition, epoch } = leadership;
+        partition.replica().require_min_isr()?;
         let checked = Checked { max_timestamp: now, decompressed_bytes: batch.size_in_bytes() };
         let appended =
             self.partitions.append_in_epoch(partition, *epoch, (batch, &checked), now, guard)?;

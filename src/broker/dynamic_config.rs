@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::node::Node;
 use crate::config::{BrokerConfig, ConsumerGroupConfig, TopicConfig, topic_key};
+use crate::meta::UNCLEAN_ELECTIONS;
 use crate::meta::{ConfigResource, Image, ResourceKind};
 use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 
@@ -31,6 +32,31 @@ pub fn verifies_transactions(config: &BrokerConfig, image: &Image) -> bool {
         Some("true") => true,
         Some("false") => false,
         _ => config.transaction_verification,
+    }
+}
+
+/// Warns of settings in the node's file that count only as configs of the whole cluster, because the
+/// controllers and all brokers must agree on them.
+pub fn log_overruled_configs(node: &Node) {
+    if node.cluster.is_none() && node.controller.is_none() {
+        return;
+    }
+    let (config, image) = (&node.config, node.image());
+    let of_cluster = |key: &str| image.configs(&ConfigResource::broker(""))?.get(key).cloned();
+    let warn = |key: &str, own: &str, used: &str| {
+        if !own.eq_ignore_ascii_case(used.trim()) {
+            tracing::warn!(
+                "{key}={own} has no effect in this node's configuration, the cluster has {used}: `klog cluster configs --set {key}={own}` changes it"
+            );
+        }
+    };
+    const MIN_ISR: &str = "min.insync.replicas";
+    if let Some(used) = of_cluster(MIN_ISR).filter(|_| config.sources.contains_key(MIN_ISR)) {
+        warn(MIN_ISR, &config.topic.min_insync_replicas.to_string(), &used);
+    }
+    // A controller that has not read the metadata yet cannot tell.
+    if let Some(own) = config.unused.get(UNCLEAN_ELECTIONS).filter(|_| image.brokers().len() > 0) {
+        warn(UNCLEAN_ELECTIONS, own, of_cluster(UNCLEAN_ELECTIONS).as_deref().unwrap_or("false"));
     }
 }
 

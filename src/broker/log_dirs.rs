@@ -5,14 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::background::SYNC_WHOLE_DIR_AT;
-use super::controller::QuorumPlace;
+use super::controller::{IdentityError, QuorumPlace};
 use super::start_error::StartError;
 use super::takeover;
 use crate::base::{BrokerId, TopicId, with_causes};
 use crate::config::BrokerConfig;
 use crate::log::{FileCache, LogDir, LogDirError, MetaProperties};
+use crate::meta::Image;
 use crate::os::Os;
-use crate::quorum::{ControllerStore, metadata_partition};
+use crate::quorum::{ControllerStore, StartError as MetadataError, metadata_partition};
 use crate::zookeeper::OldCluster;
 
 /// The opened log directories, and the metadata store.
@@ -51,7 +52,7 @@ pub fn open(
     let (locked, unopened_dirs) = lock(config, os, separate, required)?;
     // Only the metadata log of a node without other controllers cannot come from them, or from
     // ZooKeeper.
-    let is_alone = place.is_some_and(|place| !place.has_others()) && old.is_none();
+    let is_alone = place.is_some_and(QuorumPlace::is_on_its_own) && old.is_none();
     let joined = joined.or(old.as_ref().map(|old| old.id.as_str())).map(str::to_owned);
     let taken_over = match old {
         Some(old) => takeover::write(os, config, locked.iter().map(|(dir, _)| &**dir), old),
@@ -69,7 +70,11 @@ pub fn open(
     };
     let at = dirs.iter().position(|dir| dir.folder() == metadata_dir).unwrap_or(0);
     let settings = place.settings(config, &cluster_id, dir_ids[at]);
-    let store = ControllerStore::start(os, &dirs[at], settings)?;
+    let store = ControllerStore::start(os, &dirs[at], settings).inspect_err(|error| {
+        if let MetadataError::OtherVoters { .. } | MetadataError::Voters { .. } = error {
+            dirs.iter().for_each(|dir| dir.restore_clean_shutdown());
+        }
+    })?;
     if separate {
         // The separate metadata directory is the last one. It holds no partitions.
         dirs.truncate(at);
@@ -191,6 +196,31 @@ fn identify(
         dir.write_properties(&properties)?;
     }
     Ok((cluster_id, ids))
+}
+
+/// Refuses a cluster that would set all partitions of this broker aside, and has never heard of its
+/// directories: the controllers have the cluster's id, but not its metadata.
+///
+/// # Errors
+/// `Identity`. The directories keep their marks of a clean stop.
+pub fn require_known(opened: &OpenedDirs, node: i32, image: &Image) -> Result<(), StartError> {
+    let is_own = |id: &TopicId| opened.dir_ids.contains(id);
+    if image.broker(node).is_some_and(|it| it.log_dirs.is_empty() || it.log_dirs.iter().any(is_own))
+    {
+        return Ok(());
+    }
+    let (mut holder, mut partitions) = (None, 0);
+    for dir in &opened.dirs {
+        for name in dir.names()?.into_iter().filter(|name| *name != metadata_partition()) {
+            if image.topic(&name.topic).is_some() {
+                return Ok(());
+            }
+            (holder, partitions) = (Some(dir), partitions + 1);
+        }
+    }
+    let Some(holder) = holder else { return Ok(()) };
+    opened.dirs.iter().for_each(|dir| dir.restore_clean_shutdown());
+    Err(IdentityError::Unknown { folder: holder.folder().into(), partitions }.into())
 }
 
 /// Refuses directories with partitions but without a metadata log.

@@ -58,9 +58,11 @@ mod takeover;
 mod time_slice;
 mod txns;
 mod unacknowledged;
+mod waiting;
 
 pub use authentication::sasl_listeners;
 pub use authorization::rights::{RIGHTS, Right};
+pub use controller::IdentityError;
 pub use dispatch::{SERVED, Served};
 pub use listener_tls::{ListenerTlsError, SecuredListener, load as load_certificates};
 pub use loggers::{Loggers, ROOT as ROOT_LOGGER};

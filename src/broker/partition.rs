@@ -2,7 +2,7 @@
 //! commit.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, Ordering};
 use std::time::Instant;
 
 use arc_swap::{ArcSwap, Guard};
@@ -45,6 +45,12 @@ pub struct Partition {
     /// Whether the partition is on the node's list of partitions to flush.
     listed: AtomicBool,
     deleted: AtomicBool,
+    /// When this leader last gave the partition up because its disk is full, by a steady clock in ms.
+    pub handed_over_ms: AtomicI64,
+    /// The last leader epoch in which this follower refused to cut its log.
+    pub refused_cut: AtomicI32,
+    /// When this follower last had all committed records, in ms since 1970; 0 if that is not known yet.
+    pub complete_at: AtomicI64,
 }
 
 impl Partition {
@@ -69,6 +75,9 @@ impl Partition {
             dirty_since: Mutex::default(),
             listed: AtomicBool::new(false),
             deleted: AtomicBool::new(false),
+            handed_over_ms: AtomicI64::new(i64::MIN),
+            refused_cut: AtomicI32::new(-1),
+            complete_at: AtomicI64::new(0),
         }
     }
 
@@ -183,6 +192,14 @@ impl Partition {
         self.waits_for_commit.lock().wake();
     }
 
+    /// Answers the requests that wait for a commit, if too few replicas are in sync for one. Call this
+    /// with the replica's lock.
+    pub fn isr_changed(&self, replica: &Replica) {
+        if let Err(AppendError::NotEnoughReplicas { .. }) = replica.require_min_isr() {
+            self.commit_waits.fail(|| AppendError::NotEnoughReplicasAfterAppend);
+        }
+    }
+
     /// Wakes all parked requests.
     pub fn wake(&self) {
         self.waits_for_append.lock().wake();
@@ -203,6 +220,9 @@ impl Partition {
             }
             if replica.log.high_watermark() >= up_to {
                 return Ok(());
+            }
+            if replica.require_min_isr().is_err() {
+                return Err(AppendError::NotEnoughReplicasAfterAppend);
             }
             self.commit_waits.add(up_to)
         };

@@ -1,5 +1,6 @@
 //! Starts the broker.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -28,9 +29,11 @@ use super::quotas::{self, Admission, ClientQuotas, ConnectionRates};
 use super::request_stats::RequestStats;
 use super::start_error::StartError;
 use super::txns::{MarkerWriter, TransactionCoordinator};
+use super::waiting::Waiting;
 use super::{background, connection, dynamic_config, endpoints, listener_tls, takeover};
 use crate::base::{TopicId, with_causes};
 use crate::config::{BrokerConfig, Listener as Address};
+use crate::log::LogDir;
 use crate::meta::METADATA_VERSION_FEATURE;
 use crate::net::{
     BindError, Connection, ConnectionLimits, DescriptorLimits, Listener, LogRateLimiter,
@@ -41,6 +44,11 @@ use crate::quorum::{ControllerStore, MetadataStore};
 
 /// The broker epoch before the registration.
 const UNREGISTERED: i64 = -1;
+
+const NO_LEADER: &str =
+    "waiting for the active controller, which needs a majority of the quorum, to accept this node";
+const NO_LEADER_TO_COPY: &str =
+    "waiting for an active controller; this node does not vote before it has copied the metadata";
 
 /// A running broker.
 #[derive(Debug)]
@@ -90,19 +98,27 @@ impl Broker {
         let is_broker = config.roles.contains(&"broker");
         let own = if is_broker { &listeners } else { &controller_listeners };
         let addresses: Vec<SocketAddr> = own.iter().filter_map(first).collect();
-        let metrics = Metrics::start(&config, &os, &secured_listeners).await?;
-        let observer = match &config.cluster {
-            Some(cluster) => Some(observe(&config, &os, cluster, &links).await?),
-            None => None,
+        let shared = |sockets: Vec<Vec<Listener>>| -> Vec<Arc<Listener>> {
+            sockets.into_iter().flatten().map(Arc::new).collect()
         };
-        let place = match &observer {
-            Some(_) => None,
-            None => Some(QuorumPlace::find(&config, controller_address, &links).await),
-        };
-        let joined = match (&observer, &place) {
-            (Some(observer), _) => Some(observer.cluster_id().to_owned()),
-            (None, Some(place)) => place.cluster_to_join(&config).await,
-            (None, None) => None,
+        let (listeners, controller_listeners) = (shared(listeners), shared(controller_listeners));
+        let waiting = Arc::new(Waiting::new());
+        let metrics = Metrics::start(&config, &os, &secured_listeners, &waiting).await?;
+        let (observer, place, joined) = match &config.cluster {
+            Some(cluster) => {
+                let controllers = (&*cluster.controllers, &links.controllers);
+                let observed = observe(&config, &os, cluster, &links);
+                let observer =
+                    waiting.for_controllers((NO_LEADER, None), controllers, observed).await?;
+                let joined = observer.cluster_id().to_owned();
+                (Some(observer), None, Some(joined))
+            }
+            None => {
+                let mut place = QuorumPlace::find(&config, controller_address, &links).await;
+                let listeners = (&*controller_listeners, &sasl);
+                let joined = place.arrive(&config, &os, listeners, &waiting).await?;
+                (None, Some(place), joined)
+            }
         };
         let old = match &place {
             Some(place) if !place.has_others() => {
@@ -114,23 +130,38 @@ impl Broker {
             let (config, os, place) = (config.clone(), os.clone(), place.clone());
             move || log_dirs::open(&config, &os, joined.as_deref(), place.as_ref(), old)
         });
-        let OpenedDirs { dirs, dir_ids, unopened_dirs, cluster_id, store: own_store } =
-            wait_for(opened).await?;
+        let opened = wait_for(opened).await?;
+        if let Some(observer) = &observer {
+            log_dirs::require_known(&opened, config.node_id, &observer.image())?;
+        }
+        let OpenedDirs { dirs, dir_ids, unopened_dirs, cluster_id, store: own_store } = opened;
         let own_store = own_store.map(Arc::new);
+        let leads = |store: &ControllerStore| store.active_epoch().is_some();
+        if let Some(place) = place.as_ref().filter(|_| own_store.as_deref().is_some_and(leads)) {
+            place.require_same_cluster(&config, &cluster_id).await?;
+        }
         let stopping = CancellationToken::new();
-        let endpoint = place.and_then(|place| place.endpoint);
+        let endpoint = place.as_ref().and_then(|place| place.endpoint.clone());
         let controller = own_store.as_ref().zip(endpoint).map(|(store, endpoint)| {
             let (store, cluster_id) = (store.clone(), cluster_id.clone());
             Controller::start(&config, store, cluster_id, endpoint, stopping.clone())
         });
+        let is_in_cluster = is_broker && (observer.is_some() || controller.is_some());
+        let high_watermarks = is_in_cluster.then(|| HighWatermarks::read(&*os.disk, &dirs));
+        let is_whole = unopened_dirs.is_empty()
+            && high_watermarks.as_ref().is_none_or(HighWatermarks::has_all_logs);
         let broker = Registered {
             cluster_id: cluster_id.clone(),
             endpoints: endpoints::advertised(&config, &addresses),
             log_dirs: dir_ids.clone(),
             incarnation: TopicId(os.random_id()),
-            previous_epoch: last_broker_epoch(&os, &dirs, &unopened_dirs),
+            previous_epoch: if is_whole { last_broker_epoch(&os, &dirs) } else { UNREGISTERED },
+            was_killed: dirs.iter().any(|dir| dir.was_killed()),
         };
-        let leads = |store: &ControllerStore| store.active_epoch().is_some();
+        // The mark of a clean stop is gone, and this process may be stopped while it waits.
+        if is_in_cluster && !broker.was_killed {
+            note_registration(&os, &dirs, broker.previous_epoch, false);
+        }
         let (store, broker_epoch): (Arc<dyn MetadataStore>, i64) = match (&observer, &own_store) {
             (Some(observer), _) => {
                 let controller = observer.controller();
@@ -146,7 +177,6 @@ impl Broker {
         };
         let link = store.controller().filter(|_| is_broker);
         let (replication, requests) = Replication::new(config.node_id, config.replica_lag_ms);
-        let high_watermarks = link.as_ref().map(|_| HighWatermarks::read(&*os.disk, &dirs));
         let partitions = Partitions::new(
             dirs,
             dir_ids,
@@ -235,12 +265,13 @@ impl Broker {
         };
         quotas::follow(&node);
         // The broker of this node reaches its own controller here too.
-        controller_listeners.into_iter().flatten().for_each(|listener| this.accept_from(listener));
-        if is_broker && broker_epoch == UNREGISTERED {
-            this.join(&broker).await.inspect_err(|_| this.abandon())?;
+        controller_listeners.into_iter().for_each(|listener| this.accept_from(listener));
+        if let Some(place) = place.filter(|_| is_broker && broker_epoch == UNREGISTERED) {
+            this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
         let opening = Instant::now();
         dynamic_config::log_unused_configs(&node.config, &node.image());
+        dynamic_config::log_overruled_configs(&node);
         dynamic_config::apply_connection_limits(&node);
         node.apply_metadata().await;
         node.partitions.move_stray_folders();
@@ -248,14 +279,16 @@ impl Broker {
         flush_recovered(&node);
         log_recovery(&node, opening.elapsed());
         checkpoint(&node).await;
-        note_registration(&node);
+        if let Some(cluster) = &node.cluster {
+            note_registration(&node.os, node.partitions.dirs(), cluster.broker_epoch(), true);
+        }
         background::start(&node);
         if let Some(cluster) = &node.cluster {
             cluster.follow_metadata(&node);
             cluster.serve().await;
         }
         // Not before: Metadata lists no fenced broker, and librdkafka never recovers from an empty list.
-        listeners.into_iter().flatten().for_each(|listener| this.accept_from(listener));
+        listeners.into_iter().for_each(|listener| this.accept_from(listener));
         #[cfg(feature = "zookeeper")]
         super::projection::start(&node, this.store.clone());
         if let Some(metrics) = &this.metrics {
@@ -265,18 +298,33 @@ impl Broker {
     }
 
     /// Registers this node's broker once the quorum has a leader.
-    async fn join(&self, broker: &Registered) -> Result<(), StartError> {
-        let Some(cluster) = &self.node.cluster else { return Ok(()) };
-        let (config, store) = (&self.node.config, &*self.node.store);
-        let mut changes = store.changes();
-        // Without these records, the controller has not begun its work yet.
-        while !self.node.image().features().contains_key(METADATA_VERSION_FEATURE) {
-            if changes.changed().await.is_err() {
-                break;
+    async fn join(
+        &self,
+        broker: &Registered,
+        place: &QuorumPlace,
+        waiting: &Waiting,
+    ) -> Result<(), StartError> {
+        let (Some(cluster), Some(store)) = (&self.node.cluster, &self.store) else { return Ok(()) };
+        let config = &self.node.config;
+        let register = async {
+            let mut changes = store.changes();
+            // Without these records, the controller has not begun its work yet.
+            while !store.image().features().contains_key(METADATA_VERSION_FEATURE) {
+                if changes.changed().await.is_err() {
+                    break;
+                }
             }
-        }
-        let epoch = cluster::register(config, store, cluster.controller(), broker).await?;
-        cluster.registered(epoch);
+            cluster::register(config, &**store, cluster.controller(), broker).await
+        };
+        let quorum = store.describe().await.unwrap_or_default();
+        let voters = quorum.nodes.iter().filter(|(id, _)| *id != config.node_id);
+        let listeners = voters.filter_map(|(_, listeners)| listeners.first());
+        let voters = listeners.map(|(_, host, port)| Address::plaintext(host, *port).address());
+        let others: BTreeSet<String> = voters.chain(place.addresses()).collect();
+        let others = Vec::from_iter(others);
+        let what = if quorum.is_rejoining { NO_LEADER_TO_COPY } else { NO_LEADER };
+        let (why, whom) = ((what, Some(&*broker.cluster_id)), (&*others, &place.connection));
+        cluster.registered(waiting.for_controllers(why, whom, register).await?);
         Ok(())
     }
 
@@ -286,7 +334,7 @@ impl Broker {
         self.accepting.cancel();
     }
 
-    fn accept_from(&self, listener: Listener) {
+    fn accept_from(&self, listener: Arc<Listener>) {
         let (node, stop, connections) =
             (self.node.clone(), self.accepting.clone(), self.connections.clone());
         self.connections.spawn(async move {
@@ -385,10 +433,10 @@ fn log_recovery(node: &Node, duration: Duration) {
 }
 
 /// Notes the broker epoch: if this process is killed, the next one still has all acknowledged records.
-fn note_registration(node: &Node) {
-    let (Some(cluster), Some(boot_id)) = (&node.cluster, node.os.boot_id()) else { return };
-    for dir in node.partitions.dirs().iter().filter(|dir| !dir.is_offline()) {
-        if let Err(error) = dir.note_registration(&boot_id, cluster.broker_epoch()) {
+fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool) {
+    let Some(boot_id) = os.boot_id() else { return };
+    for dir in dirs.iter().filter(|dir| !dir.is_offline()) {
+        if let Err(error) = dir.note_registration(&boot_id, epoch, serves) {
             tracing::debug!(error = %with_causes(&error), "cannot note the broker epoch");
         }
     }

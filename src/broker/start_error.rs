@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::cluster::RegisterError;
+use super::controller::IdentityError;
 use super::listener_tls::ListenerTlsError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
@@ -54,6 +55,9 @@ pub enum StartError {
         /// The number of its partitions.
         partitions: usize,
     },
+    /// The node would found a second cluster, or lose its data to one.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
     /// The cluster of a Kafka with ZooKeeper cannot be taken over.
     #[error("cannot take over the Kafka cluster in zookeeper.connect")]
     Takeover(#[from] TakeoverError),

@@ -22,6 +22,8 @@ pub enum Source {
         /// The line, counted from 1.
         line: usize,
     },
+    /// A `KAFKA_*` variable.
+    Environment,
     /// The command line.
     CommandLine,
 }

@@ -23,6 +23,11 @@ pub struct QuorumConfig {
     pub servers: Vec<(String, u16)>,
     /// `controller.quorum.auto.join.enable`.
     pub auto_join: bool,
+    /// The node becomes a voter only together with another one, so that their number stays odd. No key
+    /// sets it: `--join`, `--controller-listen` and `--peers` do.
+    pub joins_in_pairs: bool,
+    /// The ports of listeners for controllers that klog does not open.
+    pub closed_ports: Vec<u16>,
     /// `controller.quorum.election.timeout.ms`.
     pub election_ms: i64,
     /// `controller.quorum.election.backoff.max.ms`.
@@ -41,6 +46,8 @@ impl Default for QuorumConfig {
             voters: Vec::new(),
             servers: Vec::new(),
             auto_join: false,
+            joins_in_pairs: false,
+            closed_ports: Vec::new(),
             election_ms: 1000,
             election_backoff_ms: 1000,
             fetch_ms: 2000,

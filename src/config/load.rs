@@ -137,6 +137,7 @@ impl BrokerConfig {
         };
         let found = take(&mut self.listeners);
         self.advertised_controllers = take(&mut self.advertised_listeners);
+        self.quorum.closed_ports = found.iter().map(|listener| listener.port).collect();
         let may_open = |listener: &Listener| {
             self.protocol_of(listener).is_some()
                 && (self.allow_anonymous || listener.is_local() || self.authenticates(listener))
@@ -154,6 +155,7 @@ impl BrokerConfig {
                 return true;
             }
         }
+        self.quorum.closed_ports.clear();
         self.controller_sockets = found;
         false
     }

@@ -18,6 +18,7 @@ impl std::fmt::Display for Source {
         match self {
             Source::Default => f.write_str("default"),
             Source::File { line } => write!(f, "config file, line {line}"),
+            Source::Environment => f.write_str("environment"),
             Source::CommandLine => f.write_str("command line"),
         }
     }

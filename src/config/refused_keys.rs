@@ -31,10 +31,6 @@ const PLUG_IN: MissingFeature = MissingFeature {
     reason: "klog runs no Java plug-ins, so this one would check nothing",
     remedy: "remove the line to accept that",
 };
-const PROVIDERS: MissingFeature = MissingFeature {
-    reason: "klog does not replace ${...} in values",
-    remedy: "write the values themselves, or pass them with --set KEY=VALUE",
-};
 const GSSAPI: MissingFeature = MissingFeature {
     reason: "klog has no GSSAPI (Kerberos)",
     remedy: "remove the line, and use client certificates",
@@ -65,7 +61,6 @@ const TWO_PHASES: MissingFeature = MissingFeature {
 const REFUSED_KEYS: &[(&str, &MissingFeature)] = &[
     ("alter.config.policy.class.name", &PLUG_IN),
     ("client.quota.callback.class", &PLUG_IN),
-    ("config.providers", &PROVIDERS),
     ("create.topic.policy.class.name", &PLUG_IN),
     ("delegation.token.master.key", &TOKENS),
     ("max.connections.per.ip.overrides", &OVERRIDES),

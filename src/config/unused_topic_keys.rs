@@ -98,7 +98,7 @@ pub const UNUSED_TOPIC_KEYS: &[KeySpec] = &[
         "false",
         Valid::Any,
         Some("unclean.leader.election.enable"),
-        "Allows a replica that lacks records to become the leader. A single node has one replica. Stored without effect.",
+        "Allows a replica that lacks records to become the leader. No effect on a single node, which has one replica.",
     ),
 ];
 

@@ -70,6 +70,10 @@ pub const STRAY_DIR_SUFFIX: &str = "-stray";
 pub const FSYNC_FAILED: &str = ".klog-fsync-failed";
 /// The broker epoch of klog's last registration, and the run of the machine that it belongs to.
 pub const REGISTERED: &str = ".klog-registered";
+/// The offset before which this node knew the metadata log as committed.
+pub const METADATA_COMMITTED: &str = ".klog-committed";
+/// Present from the start of a controller with an empty metadata log until it has copied the log.
+pub const REJOINING: &str = ".klog-rejoining";
 /// Space that klog frees when the disk is full.
 pub const SPACE_RESERVE: &str = ".klog-reserve";
 

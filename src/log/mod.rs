@@ -87,6 +87,7 @@ pub use segment::LargestTimestamp;
 pub use segment_copy::{CopyError, SegmentCopy};
 pub use truncation_count::SeenTruncations;
 
+use crate::base::Millis;
 use crate::base::{Offset, TopicPartition};
 use crate::config::TopicConfig;
 use crate::os::{Disk, Os};
@@ -203,6 +204,12 @@ impl Log {
 
     fn disk(&self) -> &dyn Disk {
         &*self.os.disk
+    }
+
+    /// When the log last got records; `None` if it has none, or its file does not tell.
+    pub fn appended_at(&self) -> Option<Millis> {
+        let newest = self.segments.iter().rfind(|segment| segment.size > 0)?;
+        newest.file(&self.files).ok()?.modified().ok()
     }
 
     fn active(&mut self) -> &mut Segment {

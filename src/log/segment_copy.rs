@@ -37,6 +37,8 @@ pub struct SegmentCopy {
     version: u32,
     /// Compaction may have removed records.
     has_gaps: bool,
+    /// Whether this copy completes the repair.
+    is_last: bool,
     /// The offset from which to fetch.
     from: i64,
     size: u64,
@@ -130,7 +132,9 @@ impl Log {
     /// it is the active one.
     ///
     /// In a compacted log, these are also the copies of all earlier segments: the other replica may
-    /// have removed a tombstone from this segment because it has no older record of that key.
+    /// have removed a tombstone from this segment because it has no older record of that key. And they
+    /// are those of the later ones that are compacted: the other replica may still have a record whose
+    /// tombstone is gone here. The damaged one is last, so that an interrupted repair begins again.
     ///
     /// # Errors
     /// A file cannot be created, or the segment was repaired too often.
@@ -146,10 +150,21 @@ impl Log {
         }
         let has_gaps = self.config.compact || self.was_compacted;
         let first = if has_gaps { 0 } else { damaged };
-        (first..=damaged).map(|at| self.new_copy(at, has_gaps)).collect()
+        let cleaned = self.checkpoints.as_ref().filter(|_| has_gaps);
+        let cleaned =
+            cleaned.map_or(0, |checkpoints| checkpoints.cleaned.of(&self.partition).get());
+        let later =
+            (damaged + 1..self.segments.len() - 1).filter(|at| self.segments[*at].base < cleaned);
+        let copied = (first..damaged).chain(later).chain([damaged]);
+        copied.map(|at| self.new_copy(at, has_gaps, at == damaged)).collect()
     }
 
-    fn new_copy(&self, at: usize, has_gaps: bool) -> Result<SegmentCopy, StorageError> {
+    fn new_copy(
+        &self,
+        at: usize,
+        has_gaps: bool,
+        is_last: bool,
+    ) -> Result<SegmentCopy, StorageError> {
         let segment = &self.segments[at];
         let (disk, base) = (self.os.disk.clone(), segment.base);
         let path = path_in(&self.folder, base, &format!("{LOG_SUFFIX}{TMP_SUFFIX}"));
@@ -163,6 +178,7 @@ impl Log {
             next: self.segments[at + 1].base,
             version: segment.version,
             has_gaps,
+            is_last,
             from: base.max(self.start.get()),
             size: 0,
             truncations: self.truncations.seen(),
@@ -193,6 +209,13 @@ impl Log {
         segment.index_is_bad = true;
         segment.txn_index_state = TxnIndexState::found();
         self.unsynced_names.sync(&*self.os.disk, &self.folder)?;
+        if let Some(checkpoints) =
+            self.checkpoints.as_ref().filter(|_| copy.is_last && copy.has_gaps)
+        {
+            // The other replica may have compacted less. Offset 0 would stand for a log without gaps.
+            let from = self.start.max(Offset::new(1));
+            checkpoints.cleaned.truncate(&*self.os.disk, &self.partition, from)?;
+        }
         Ok(Replacement::Done)
     }
 

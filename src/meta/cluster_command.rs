@@ -76,6 +76,8 @@ pub enum ClusterCommand {
 #[derive(Clone, PartialEq, Debug)]
 pub enum ClusterAnswer {
     Done,
+    /// A part is done, and the same command does more.
+    Unfinished,
     BrokerEpoch(i64),
     Isr(AlterPartitionResponse),
     Dirs(AssignReplicasToDirsResponse),
@@ -94,6 +96,10 @@ impl ClusterCommand {
     /// The command is refused as a whole.
     pub fn decide(&self, image: &Image) -> Result<(ClusterAnswer, Vec<MetadataRecord>), Refused> {
         let done = |records| (ClusterAnswer::Done, records);
+        let elected = |records: Vec<MetadataRecord>| match records.len() < MAX_ELECTIONS {
+            true => done(records),
+            false => (ClusterAnswer::Unfinished, records),
+        };
         Ok(match self {
             ClusterCommand::Join(joining) => {
                 let (epoch, records) = registrations::join(image, joining)?;
@@ -134,13 +140,13 @@ impl ClusterCommand {
                 (ClusterAnswer::Quotas(response), records)
             }
             ClusterCommand::BalanceLeaders => {
-                done(elections::balance_leaders(image, MAX_ELECTIONS))
+                elected(elections::balance_leaders(image, MAX_ELECTIONS))
             }
             ClusterCommand::SpreadInternalTopics { topics } => {
                 done(internal_topics::spread(image, topics))
             }
             ClusterCommand::ElectUncleanly => {
-                done(elections::elect_uncleanly(image, MAX_ELECTIONS))
+                elected(elections::elect_uncleanly(image, MAX_ELECTIONS))
             }
         })
     }

@@ -8,7 +8,7 @@ use super::command::{Refused, refuse};
 use super::image::{Image, Topic};
 use super::records::topics::PartitionRecord;
 use super::registrations::{default_dir, may_lead};
-use super::transition::{Election, NO_LEADER, Rules, Transition};
+use super::transition::{Election, NO_LEADER, Rules, Transition, allows_unclean};
 use crate::base::ErrorCode;
 use crate::wire::elect_leaders::{
     ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult,
@@ -125,9 +125,7 @@ pub(super) fn balance_leaders(image: &Image, at_most: usize) -> Vec<MetadataReco
 
 /// Elects leaders uncleanly where the topic allows it and no replica with all records is left.
 pub(super) fn elect_uncleanly(image: &Image, at_most: usize) -> Vec<MetadataRecord> {
-    let allows =
-        |topic: &&std::sync::Arc<Topic>| Rules::of(image, topic, &|_| false).allows_unclean;
-    let topics = image.topics().filter(allows);
+    let topics = image.topics().filter(|topic| allows_unclean(image, topic));
     let partitions = topics.flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
     let leaderless = partitions.filter(|(_, partition)| partition.leader == NO_LEADER);
     let elections = leaderless.filter_map(|(topic, it)| hold(image, topic, it, Election::Unclean));

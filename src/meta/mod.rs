@@ -46,12 +46,15 @@ pub use directories::{DirLoad, ReplicaDir};
 pub use features::{FeatureChange, remove_newer_fields};
 pub use image::{ConfigResource, Image, ReplayError, ResourceKind, Topic};
 pub use min_isr::cluster_min_isr;
+pub use partitions::last_unclean_epoch;
+pub use placement::RESERVATION_RACK;
 pub use records::{MetadataRecord, RecordError};
-pub use registrations::{BrokerChange, Joining};
+pub use registrations::{BrokerChange, Joining, is_replica_offline, proven_epoch};
 pub use sessions::Sessions;
 pub use tokens::{NewToken, TokenChange, TokenRules, is_expired as is_token_expired};
 pub use topic_changes::TopicChanges;
 pub use topics::{MAX_NEW_PARTITIONS, MorePartitions, NewTopic};
+pub use transition::{UNCLEAN_ELECTIONS, allows_unclean};
 pub use users::scram_record;
 
 /// The metadata.version of a new cluster: Kafka 4.4's.

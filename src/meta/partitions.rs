@@ -1,8 +1,11 @@
 //! Applies records to the partitions of a topic, with the meaning of Kafka's
 //! `PartitionRegistration`.
 
+use bytes::Bytes;
+
 use super::image::{ReplayError, Topic};
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
+use super::transition::RECOVERING;
 use crate::base::TopicId;
 
 /// The leader in a [`PartitionChangeRecord`] that does not change it. −1: there is no leader.
@@ -63,7 +66,17 @@ pub(super) fn apply(partition: &mut PartitionRecord, change: &PartitionChangeRec
     if change.leader_recovery_state >= 0 {
         partition.leader_recovery_state = change.leader_recovery_state;
     }
+    if change.leader >= 0 && partition.leader_recovery_state == RECOVERING {
+        let epoch = partition.leader_epoch.to_be_bytes();
+        partition.unknown_tags.set_klog(Bytes::copy_from_slice(&epoch));
+    }
     partition.partition_epoch += 1;
+}
+
+/// The leader epoch of the last unclean election. klog's snapshots keep it in klog's own tag; those of
+/// Apache Kafka forget it.
+pub fn last_unclean_epoch(partition: &PartitionRecord) -> Option<i32> {
+    partition.unknown_tags.klog()?.first_chunk().copied().map(i32::from_be_bytes)
 }
 
 /// Clears the eligible leader replicas. Counts as a change for the partitions that had some.

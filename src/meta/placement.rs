@@ -7,6 +7,9 @@ use super::image::Image;
 use super::records::nodes::RegisterBrokerRecord;
 use super::registrations::is_active;
 
+/// The rack of a registration that only reserves an id for a new node begins with this.
+pub const RESERVATION_RACK: &str = "joining-";
+
 /// The brokers of a rack. Those that are down come last, so they lead no new partition.
 #[derive(Default)]
 struct Rack {
@@ -16,13 +19,18 @@ struct Rack {
 
 impl Rack {
     /// The brokers in their order for the given round.
-    fn in_turn(&self, round: usize) -> impl Iterator<Item = i32> + '_ {
-        let rotated = |ids: &[i32]| {
-            let at = if ids.is_empty() { 0 } else { round % ids.len() };
-            [&ids[at..], &ids[..at]].concat()
-        };
-        rotated(&self.live).into_iter().chain(rotated(&self.fenced))
+    fn in_turn(&self, round: usize, shift: usize) -> impl Iterator<Item = i32> + '_ {
+        let live = order(self.live.len(), round, shift).map(|at| self.live[at]);
+        live.chain(order(self.fenced.len(), round, 0).map(|at| self.fenced[at]))
     }
+}
+
+/// The numbers below `count`, from `first` on. `shift` selects the second one: the partitions of a
+/// leader need different successors, or one broker gets all of them when the leader fails.
+fn order(count: usize, first: usize, shift: usize) -> impl Iterator<Item = usize> {
+    let distance =
+        move |at: usize| if at == 0 { 0 } else { 1 + (shift % (count - 1) + at - 1) % (count - 1) };
+    (0..count).map(move |at| (first % count + distance(at)) % count)
 }
 
 /// Places replicas on the brokers of a cluster.
@@ -68,9 +76,11 @@ impl Placement {
         let live = self.racks.iter().filter(|rack| !rack.live.is_empty()).count().max(1);
         let at = self.start.wrapping_add(partition);
         let (first, round) = (at % live, at / live);
+        // The same for as many partitions as there are brokers, which keeps the followers even.
+        let shift = self.start.wrapping_add(partition / self.live_brokers().max(1));
         // Each rack in turn, from another one on for each partition; live ones lead.
-        let order = (0..live).map(|rack| (first + rack) % live).chain(live..self.racks.len());
-        let mut turns: Vec<_> = order.map(|rack| self.racks[rack].in_turn(round)).collect();
+        let racks = order(live, first, shift).chain(live..self.racks.len());
+        let mut turns: Vec<_> = racks.map(|rack| self.racks[rack].in_turn(round, shift)).collect();
         let mut replicas = Vec::with_capacity(count);
         while replicas.len() < count {
             let before = replicas.len();
@@ -87,12 +97,14 @@ impl Placement {
     }
 }
 
-/// A broker that stops, or has only cordoned log directories, gets no new replicas.
+/// A broker that is stopping, has only cordoned log directories, or has never run, gets no new replicas.
 fn takes_replicas(broker: &RegisterBrokerRecord) -> bool {
     let cordoned = broker.cordoned_log_dirs.as_deref().unwrap_or_default();
     let is_open =
         broker.log_dirs.is_empty() || broker.log_dirs.iter().any(|dir| !cordoned.contains(dir));
-    is_open && (is_active(broker) || broker.fenced && !broker.in_controlled_shutdown)
+    let is_reservation =
+        broker.rack.as_ref().is_some_and(|rack| rack.starts_with(RESERVATION_RACK));
+    is_open && (is_active(broker) || broker.fenced && !is_reservation)
 }
 
 #[cfg(test)]
@@ -143,6 +155,29 @@ mod tests {
         }
         assert_eq!(leaders.into_values().collect::<Vec<_>>(), [10; 4]);
         assert_eq!(all.into_values().collect::<Vec<_>>(), [20; 4]);
+    }
+
+    #[test]
+    fn partitions_of_a_leader_have_all_others_as_successors() {
+        for racks in [["", "", "", ""], ["a", "b", "c", "d"]] {
+            let placement = Placement::new(&image(&Vec::from_iter((1..).zip(racks))), 5);
+            let mut pairs = BTreeMap::new();
+            for replicas in (0..36).map(|partition| placement.replicas(partition, 3)) {
+                *pairs.entry((replicas[0], replicas[1])).or_insert(0) += 1;
+            }
+            assert_eq!(pairs.into_values().collect::<Vec<_>>(), [3; 12]);
+        }
+    }
+
+    #[test]
+    fn stopped_broker_gets_replicas_and_a_reserved_id_gets_none() {
+        let mut image = image(&[(1, ""), (2, ""), (3, "joining-x")]);
+        for id in [2, 3] {
+            let mut down = image.broker(id).unwrap().clone();
+            (down.fenced, down.in_controlled_shutdown) = (true, id == 2);
+            image.replay(&down.into()).unwrap();
+        }
+        assert_eq!(Placement::new(&image, 0).replicas(0, 3), [1, 2]);
     }
 
     #[test]

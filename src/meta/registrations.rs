@@ -53,6 +53,13 @@ pub enum BrokerChange {
     Cordon(Vec<TopicId>),
 }
 
+/// The epoch that a broker's directories prove. A process that began to stop in order has left a mark
+/// of that, so directories that look like those of a killed one may be a snapshot from before.
+pub fn proven_epoch(image: &Image, id: i32, claimed: i64, was_killed: bool) -> i64 {
+    let has_stopped = image.broker(id).is_some_and(|known| known.in_controlled_shutdown);
+    if was_killed && has_stopped { -1 } else { claimed }
+}
+
 /// Registers a broker, fenced. Returns its broker epoch.
 ///
 /// # Errors
@@ -294,6 +301,11 @@ pub(super) fn is_active(broker: &RegisterBrokerRecord) -> bool {
 /// Whether a replica may lead: its broker is active, and its log directory online.
 pub(super) fn may_lead(image: &Image, partition: &PartitionRecord, id: i32) -> bool {
     image.broker(id).is_some_and(is_active) && is_dir_online(image, partition, id)
+}
+
+/// Whether a replica's broker is not running, or has lost the replica's log directory.
+pub fn is_replica_offline(image: &Image, partition: &PartitionRecord, id: i32) -> bool {
+    image.broker(id).is_none_or(|broker| broker.fenced) || !is_dir_online(image, partition, id)
 }
 
 fn is_dir_online(image: &Image, partition: &PartitionRecord, id: i32) -> bool {

@@ -15,12 +15,24 @@ pub(super) const NO_LEADER: i32 = -1;
 /// The leader in a [`PartitionChangeRecord`] that does not change it.
 const SAME_LEADER: i32 = -2;
 /// The leader was elected uncleanly and has not confirmed its log yet.
-const RECOVERING: i8 = 1;
+pub(super) const RECOVERING: i8 = 1;
 /// Up to this metadata.version, brokers need a new leader epoch whenever a replica leaves the ISR
 /// (KAFKA-15021).
 const EPOCH_FOR_SMALLER_ISR: i16 = 11;
 
-const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
+pub const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
+
+/// The value of a topic's config, or that of the whole cluster.
+fn config<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<&'a str> {
+    let own = image.configs(&ConfigResource::topic(topic.name.as_str()));
+    let default = image.configs(&ConfigResource::broker(""));
+    own.and_then(|own| own.get(key)).or_else(|| default?.get(key)).map(|value| value.trim())
+}
+
+/// Whether the operator lets a topic lose records in order to stay available.
+pub fn allows_unclean(image: &Image, topic: &Topic) -> bool {
+    config(image, topic, UNCLEAN_ELECTIONS).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+}
 
 /// The kind of an election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -45,18 +57,14 @@ pub(super) struct Rules<'a> {
 
 impl<'a> Rules<'a> {
     pub fn of(image: &Image, topic: &Topic, may_lead: &'a dyn Fn(i32) -> bool) -> Rules<'a> {
-        let config = |key: &str| {
-            let own = image.configs(&ConfigResource::topic(topic.name.as_str()));
-            let default = image.configs(&ConfigResource::broker(""));
-            own.and_then(|own| own.get(key)).or_else(|| default?.get(key))
-        };
         Rules {
             may_lead,
-            min_isr: config(MIN_ISR).and_then(|value| value.trim().parse().ok()).unwrap_or(1),
+            min_isr: config(image, topic, MIN_ISR)
+                .and_then(|value| value.parse().ok())
+                .unwrap_or(1),
             tracks_elr: tracks_elr(image),
             metadata_version: image.metadata_version(),
-            allows_unclean: config(UNCLEAN_ELECTIONS)
-                .is_some_and(|value| value.trim().eq_ignore_ascii_case("true")),
+            allows_unclean: allows_unclean(image, topic),
         }
     }
 }

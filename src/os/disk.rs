@@ -74,6 +74,11 @@ pub trait Disk: Send + Sync + Debug {
     /// Creates a hard link.
     fn link(&self, from: &Path, to: &Path) -> io::Result<()>;
 
+    /// When a file was created, if the file system tells. A copy cannot keep this time.
+    fn created(&self, _path: &Path) -> Option<Millis> {
+        None
+    }
+
     /// Reads a whole file; `None` if it does not exist. For small files.
     fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
         let file = match self.open(path, OpenMode::Read) {

@@ -87,6 +87,10 @@ impl Disk for RealDisk {
     fn link(&self, from: &Path, to: &Path) -> io::Result<()> {
         fs::hard_link(from, to)
     }
+
+    fn created(&self, path: &Path) -> Option<Millis> {
+        fs::metadata(path).and_then(|found| found.created()).ok().map(millis_of)
+    }
 }
 
 /// Holds any folder of the file system open. Since Linux 5.8, syncfs reports the write errors that

@@ -6,18 +6,19 @@ use std::time::Duration;
 use bytestring::ByteString;
 
 use crate::base::TopicId;
-use crate::meta::BROKER_FEATURES;
+use crate::config::Listener as Address;
+use crate::meta::{BROKER_FEATURES, RESERVATION_RACK};
 use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
 use crate::os::Os;
 use crate::wire::broker_registration::{BrokerRegistrationRequest, Feature, Listener};
 use crate::wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
 use crate::wire::describe_quorum::{DescribeQuorumRequest, request};
+use crate::wire::unregister_broker::UnregisterBrokerRequest;
 
-use super::METADATA_TOPIC;
+use super::{CONTROLLERS, METADATA_TOPIC};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const BROKERS: i8 = 1;
-const CONTROLLERS: i8 = 2;
 
 const ATTEMPTS: usize = 50;
 const PAUSE: Duration = Duration::from_millis(100);
@@ -26,11 +27,14 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub struct JoinableCluster {
     connection: Arc<RequestConnection>,
-    cluster_id: ByteString,
+    pub cluster_id: ByteString,
     /// The controllers' addresses, as `host:port`.
     pub controllers: Vec<String>,
     links: JoinLinks,
-    next_id: i32,
+    /// The id after those of all nodes.
+    pub next_id: i32,
+    /// The addresses of brokers and voters, each with the id of its node.
+    nodes: Vec<(String, i32)>,
 }
 
 /// How a new node connects to a cluster.
@@ -79,10 +83,7 @@ pub async fn find_cluster(address: &str, links: &JoinLinks) -> Result<JoinableCl
     let listeners = quorum.nodes.iter().flat_map(|node| &node.listeners);
     let (mut controllers, mut unreachable) = (Vec::new(), None);
     for at in listeners {
-        let address = match at.host.contains(':') {
-            true => format!("[{}]:{}", at.host, at.port),
-            false => format!("{}:{}", at.host, at.port),
-        };
+        let address = Address::plaintext(&at.host, at.port).address();
         match is_controller(&address, &links.controllers).await {
             Ok(true) => controllers.push(address),
             Ok(false) => {}
@@ -94,7 +95,15 @@ pub async fn find_cluster(address: &str, links: &JoinLinks) -> Result<JoinableCl
     }
     let ids = brokers.brokers.iter().map(|broker| broker.broker_id);
     let highest = ids.chain(quorum.nodes.iter().map(|node| node.node_id)).max().unwrap_or(0);
+    let of_voters = quorum.nodes.iter().flat_map(|node| {
+        node.listeners.iter().map(|at| (Address::plaintext(&at.host, at.port), node.node_id))
+    });
+    let of_brokers = brokers.brokers.iter().filter_map(|at| {
+        Some((Address::plaintext(&at.host, u16::try_from(at.port).ok()?), at.broker_id))
+    });
+    let nodes = of_voters.chain(of_brokers).map(|(at, id)| (at.address(), id)).collect();
     Ok(JoinableCluster {
+        nodes,
         connection,
         cluster_id: brokers.cluster_id,
         controllers,
@@ -104,6 +113,29 @@ pub async fn find_cluster(address: &str, links: &JoinLinks) -> Result<JoinableCl
 }
 
 impl JoinableCluster {
+    /// The node that had one of these addresses. A machine with a new disk takes its place.
+    pub fn node_at(&self, addresses: &[String]) -> Option<i32> {
+        self.nodes.iter().find(|(address, _)| addresses.contains(address)).map(|(_, id)| *id)
+    }
+
+    /// Gives a reserved id back, unless a broker has registered with it.
+    ///
+    /// # Errors
+    /// The connection broke.
+    pub async fn release_id(&self, id: i32) -> Result<(), ConnectionError> {
+        let describe =
+            DescribeClusterRequest { include_fenced_brokers: true, ..Default::default() };
+        let brokers = self.connection.call(&describe, TIMEOUT).await?.brokers;
+        let rack = brokers.iter().find(|broker| broker.broker_id == id).map(|it| &it.rack);
+        if let Some(Some(rack)) = rack
+            && rack.starts_with(RESERVATION_RACK)
+        {
+            let request = UnregisterBrokerRequest { broker_id: id, ..Default::default() };
+            self.connection.call(&request, TIMEOUT).await?;
+        }
+        Ok(())
+    }
+
     /// Reserves an id for a new node.
     ///
     /// # Errors
@@ -111,7 +143,7 @@ impl JoinableCluster {
     pub async fn reserve_id(&self) -> Result<i32, ConnectionError> {
         let os = Os::real();
         // The cluster's metadata show the broker with this name, and its id.
-        let marker = format!("joining-{}", TopicId(os.random_id()));
+        let marker = format!("{RESERVATION_RACK}{}", TopicId(os.random_id()));
         let feature = |(name, min, max): &(&str, i16, i16)| Feature {
             name: (*name).into(),
             min_supported_version: *min,

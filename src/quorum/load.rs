@@ -9,11 +9,13 @@ use crate::base::Offset;
 use crate::log::{LogDir, StorageError, file_names};
 use crate::meta::{Image, METADATA_VERSION_FEATURE, MetadataRecord, cluster_min_isr};
 use crate::raft::{LogSummary, VoterHistory};
-use crate::record::control::Voter;
+use crate::record::control::{ControlRecord, Voter};
 
 pub struct Loaded {
     pub log: LogSummary,
     pub voters: VoterHistory,
+    /// The voters that elected the last leader in the log.
+    pub last_voters: Option<Vec<i32>>,
     /// The image of the newest snapshot, which ends at `applied`.
     pub image: Image,
     pub applied: Offset,
@@ -37,6 +39,7 @@ impl MetadataLog {
         let mut loaded = Loaded {
             log: LogSummary::default(),
             voters: VoterHistory::new(configured),
+            last_voters: None,
             image: Image::default(),
             applied: Offset::ZERO,
             formatted: Vec::new(),
@@ -73,7 +76,7 @@ impl MetadataLog {
     /// stopped between the two steps of its installation.
     fn fit_start(&mut self, loaded: &Loaded, node: i32) -> Result<(), StartError> {
         let (start, end) = (self.log.start().get(), self.log.end().get());
-        let is_alone = loaded.voters.latest().iter().all(|voter| voter.id == node);
+        let is_alone = loaded.voters.latest().iter().map(|voter| voter.id).eq([node]);
         let Some(newest) = self.snapshots.last().copied() else {
             return match start {
                 0 => Ok(()),
@@ -113,6 +116,9 @@ impl MetadataLog {
                 new_bytes += batch.size_in_bytes() as u64;
             }
             for (offset, record) in appended.control {
+                if let ControlRecord::LeaderChange(change) = &record {
+                    loaded.last_voters = Some(change.voters.iter().map(|(id, _)| *id).collect());
+                }
                 if offset >= loaded.applied {
                     loaded.voters.note(Some(offset), &record);
                 }

@@ -78,15 +78,6 @@ impl MetadataLog {
         })
     }
 
-    /// Whether this node has neither written records nor received a snapshot.
-    ///
-    /// # Errors
-    /// The folder cannot be read.
-    pub fn is_new(&self) -> Result<bool, StorageError> {
-        let snapshots = snapshot::list(&*self.os.disk, self.folder())?;
-        Ok(self.log.end() == Offset::ZERO && snapshots.is_empty())
-    }
-
     pub fn folder(&self) -> &Path {
         self.log.folder()
     }
@@ -115,6 +106,12 @@ impl MetadataLog {
         };
         let state = ElectionState::parse(&bytes).map_err(std::io::Error::other);
         state.map(Some).map_err(StorageError::at("parse", path))
+    }
+
+    /// The fixed voters in the file `quorum-state`.
+    pub fn voters_of_last_election(&self) -> Option<Vec<i32>> {
+        let bytes = self.os.disk.read(&self.folder().join(file_names::QUORUM_STATE)).ok()??;
+        ElectionState::fixed_voters(&bytes)
     }
 
     /// Replaces the file `quorum-state`, durably.

@@ -10,12 +10,15 @@ mod first_users;
 mod format;
 mod join;
 mod load;
+mod memory;
 mod metadata_log;
 mod observer;
 mod published;
 mod replay;
 mod snapshot;
 mod start_error;
+mod survey;
+mod survivor;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -23,10 +26,11 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-pub use controller_store::{ControllerStore, QuorumSettings, QuorumView, ReplicaView};
+pub use controller_store::{Arrival, ControllerStore, QuorumSettings, QuorumView, ReplicaView};
 pub use first_users::{FirstUsersError, add_first_users};
 pub use format::{NewNode, format, format_with};
 pub use join::{JoinError, JoinLinks, JoinableCluster, find_cluster};
+pub use memory::{has_no_metadata, is_rejoining};
 pub use observer::find_cluster_id;
 pub use observer::{
     ControllerError, ControllerLink, ControllerRequest, Leader, Observer, ObserverSettings,
@@ -35,6 +39,8 @@ pub use observer::{
 pub use replay::ApplyError;
 pub use snapshot::{SnapshotError, SnapshotId};
 pub use start_error::StartError;
+pub use survey::{CONTROLLERS, Heard, survey};
+pub use survivor::{Survivor, SurvivorError};
 
 use crate::base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
 use crate::meta::{Answer, Command, Image, Refused};

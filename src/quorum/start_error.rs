@@ -9,6 +9,7 @@ use crate::record::BuildError;
 use super::observer::ReadProblem;
 use super::replay::ApplyError;
 use super::snapshot::SnapshotError;
+use crate::base::{Offset, quoted};
 
 /// The reason why the metadata store does not start.
 #[derive(Debug, thiserror::Error)]
@@ -26,6 +27,16 @@ pub enum StartError {
         "the metadata in {path} belongs to a quorum of controllers {voters:?}, but this node has no listener for them: add it to listeners and controller.listener.names, with PLAINTEXT", path = path.display()
     )]
     Voters { path: PathBuf, voters: Vec<i32> },
+    /// The configuration names other voters than the directory knows.
+    #[error(
+        "{path} belongs to cluster {cluster_id} with the controllers {known:?}, but controller.quorum.voters names {named:?}", path = path.display()
+    )]
+    OtherVoters { path: PathBuf, cluster_id: String, known: Vec<i32>, named: Vec<i32> },
+    /// The leader lacks records that this node knows as committed. Nothing was changed.
+    #[error(
+        "the other controllers have lost metadata: {path} has committed records before offset {committed}, but shares only those before {common} with their leader. To keep this node's metadata, stop all controllers and run `klog cluster recover --data-dir {dir}`; to take theirs, move the folder away", path = path.display(), dir = quoted(path.parent().unwrap_or(path))
+    )]
+    Forgotten { path: PathBuf, committed: Offset, common: Offset },
     /// The records contradict each other, or belong to a newer Kafka.
     #[error(transparent)]
     Replay(#[from] ReplayError),

@@ -43,6 +43,8 @@ pub struct Leader {
     pub(super) begin_epoch_at: i64,
     pub(super) parked: Vec<ParkedFetch>,
     pub(super) change: Option<VoterChange>,
+    /// The last observer that waits for a second one to become a voter, and when it asked.
+    pub(super) unpaired: Option<(NodeId, i64)>,
     pub(super) must_resign: bool,
 }
 
@@ -56,6 +58,7 @@ impl Leader {
             begin_epoch_at: now,
             parked: Vec::new(),
             change: None,
+            unpaired: None,
             must_resign: false,
         }
     }

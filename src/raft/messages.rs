@@ -45,6 +45,8 @@ pub enum Request {
         voter: Voter,
         /// Answer once the new voters are committed; else after the append.
         ack_when_committed: bool,
+        /// See [`super::Settings::joins_in_pairs`]. Apache Kafka's leaders ignore it.
+        in_pairs: bool,
     },
     RemoveVoter(ReplicaKey),
     UpdateVoter {

@@ -68,6 +68,8 @@ pub struct Settings {
     pub bootstrap_servers: Vec<Address>,
     /// `controller.quorum.auto.join.enable`: an observer makes itself a voter.
     pub auto_join: bool,
+    /// An observer joins only where that leaves an odd number of voters, or with another one.
+    pub joins_in_pairs: bool,
     /// `controller.quorum.election.timeout.ms`; the wait is random, up to twice as long.
     pub election_timeout_ms: i64,
     /// `controller.quorum.election.backoff.max.ms`
@@ -173,6 +175,8 @@ pub enum Effect {
     HighWatermark(Offset),
     /// The role, the leader or the epoch has changed.
     RoleChanged(Status),
+    /// The node has copied all committed records: forget [`Stored::is_rejoining`].
+    Rejoined,
     /// Stop the process: the quorum has lost records that this node knows as committed.
     Halt { committed: Offset, common: Offset },
 }
@@ -203,6 +207,11 @@ pub struct Stored {
     pub log: LogSummary,
     /// From the newest snapshot and the log.
     pub voters: VoterHistory,
+    /// The node knew the records before this offset as committed, and had them on disk.
+    pub committed: Offset,
+    /// The node began with an empty log in a quorum that had records. It may have lost votes and
+    /// records with an earlier disk, so it neither votes nor stands.
+    pub is_rejoining: bool,
 }
 
 /// One node of the quorum.
@@ -219,6 +228,11 @@ pub struct Raft {
     log: LogSummary,
     voters: VoterHistory,
     high_watermark: Offset,
+    /// The high watermark before the start.
+    committed_before: Offset,
+    is_rejoining: bool,
+    /// Whether this process was a voter. After its removal it does not join again by itself.
+    was_voter: bool,
     connections: Connections,
     /// The log may have changed since earlier ones, so their responses are ignored.
     newest_fetch: Option<RequestId>,
@@ -236,7 +250,7 @@ pub struct Raft {
 impl Raft {
     /// A node that starts at `now`. The first step has to follow at once.
     pub fn new(settings: Settings, stored: Stored, seed: u64, now: i64) -> Raft {
-        let Stored { election, log, voters } = stored;
+        let Stored { election, log, voters, committed, is_rejoining } = stored;
         let own = voters::key(&settings.own);
         let connections = Connections::new(settings.request_timeout_ms, settings.retry_backoff_ms);
         let saved = election.unwrap_or_default();
@@ -248,6 +262,9 @@ impl Raft {
             leader_endpoints: Arc::default(),
             role: Role::Unattached { election_at: now },
             high_watermark: log.start(),
+            committed_before: committed.min(log.end()),
+            is_rejoining,
+            was_voter: false,
             log,
             voters,
             connections,
@@ -344,6 +361,16 @@ impl Raft {
         self.high_watermark
     }
 
+    /// See [`Stored::is_rejoining`].
+    pub fn is_rejoining(&self) -> bool {
+        self.is_rejoining
+    }
+
+    /// The end of the records that this node must never remove.
+    fn known_as_committed(&self) -> Offset {
+        self.high_watermark.max(self.committed_before)
+    }
+
     /// Whether a node that has to stop may exit: another one leads, all others know that they have to
     /// elect one, or none could.
     pub fn may_exit(&self) -> bool {
@@ -373,6 +400,7 @@ impl Raft {
         let end = end.min(self.log.end());
         if end > self.high_watermark {
             self.high_watermark = end;
+            self.was_voter |= self.is_voter() && self.voters.latest_offset() < Some(end);
             self.effects.push(Effect::HighWatermark(end));
         }
     }

@@ -79,6 +79,12 @@ impl ElectionState {
         })
     }
 
+    /// The fixed voters that the file names; `None` with kraft.version 1.
+    pub fn fixed_voters(json: &[u8]) -> Option<Vec<NodeId>> {
+        let voters = serde_json::from_slice::<File>(json).ok()?.current_voters?;
+        Some(voters.iter().map(|voter| voter.voter_id).collect())
+    }
+
     /// The file's content. `voters` are written with kraft.version 0 only.
     ///
     /// # Errors

@@ -8,6 +8,7 @@ use super::log_summary::Position;
 use super::messages::{Body, Endpoints, Fetch, FetchSnapshot, Fetched, NodeId, Request, Vote};
 use super::quorum_state::ElectionState;
 use super::role::Role;
+use super::voter_changes::Applicant;
 use super::voters::ReplicaKey;
 use super::{Caller, Effect, Raft, Read};
 use crate::base::{ErrorCode, LeaderEpoch};
@@ -30,8 +31,8 @@ impl Raft {
             }
             Request::Fetch(fetch) => self.on_fetch(caller, fetch),
             Request::FetchSnapshot(fetch) => self.on_fetch_snapshot(caller, &fetch),
-            Request::AddVoter { voter, ack_when_committed } => {
-                self.on_add_voter(caller, voter, ack_when_committed);
+            Request::AddVoter { voter, ack_when_committed, in_pairs } => {
+                self.on_add_voter(caller, Applicant { voter, ack_when_committed, in_pairs });
             }
             Request::RemoveVoter(voter) => self.on_remove_voter(caller, &voter),
             Request::UpdateVoter { epoch, voter } => self.on_update_voter(caller, epoch, voter),
@@ -88,7 +89,7 @@ impl Raft {
     /// A candidate that is no voter as far as this node knows may get the vote: this node's log may
     /// lack the newest voters.
     fn grants(&self, vote: &Vote) -> bool {
-        if vote.last < self.log.last() {
+        if self.is_rejoining || vote.last < self.log.last() {
             return false;
         }
         let has_voted_for_another =

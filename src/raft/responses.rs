@@ -17,7 +17,10 @@ impl Raft {
                 // A voter before Kafka 4.1 knows no pre-vote.
                 self.become_candidate();
             }
-            Err(_) => self.avoid(address, self.settings.retry_backoff_ms),
+            Err(_) => {
+                self.on_no_answer(sender);
+                self.avoid(address, self.settings.retry_backoff_ms);
+            }
         }
     }
 
@@ -89,8 +92,8 @@ impl Raft {
         match fetched {
             Fetched::Diverging(end) => {
                 let common = self.log.common_end(end);
-                if common < self.high_watermark {
-                    let committed = self.high_watermark;
+                let committed = self.known_as_committed();
+                if common < committed {
                     self.avoid_for_long(address);
                     return self.effects.push(Effect::Halt { committed, common });
                 }
@@ -98,7 +101,9 @@ impl Raft {
                 self.voters.truncate(common);
                 self.effects.push(Effect::Truncate(common));
             }
-            Fetched::Snapshot(id) if id > self.log.last() && id.offset >= self.high_watermark => {
+            Fetched::Snapshot(id)
+                if id > self.log.last() && id.offset >= self.known_as_committed() =>
+            {
                 if let Role::Follower(follower) = &mut self.role {
                     follower.download = Some((id, 0));
                 }
@@ -110,6 +115,13 @@ impl Raft {
                 let known = high_watermark.unwrap_or_default();
                 if let Role::Follower(follower) = &mut self.role {
                     follower.leader_high_watermark = known;
+                    if std::mem::take(&mut follower.has_asked) {
+                        follower.update_voter_at = self.now + self.settings.fetch_timeout_ms / 2;
+                    }
+                }
+                let has_all = high_watermark.is_some_and(|end| self.log.flushed() >= end);
+                if has_all && std::mem::take(&mut self.is_rejoining) {
+                    self.effects.push(Effect::Rejoined);
                 }
                 if records.is_empty() {
                     self.commit(known);

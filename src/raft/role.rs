@@ -62,6 +62,9 @@ pub struct Follower {
     /// When the node next compares its own entry among the voters.
     pub(super) update_voter_at: i64,
     pub(super) has_updated_voter: bool,
+    /// The node has asked for a change of its entry, and has not fetched since. The leader may take
+    /// long to refuse, and the node must not stop reading the log for that.
+    pub(super) has_asked: bool,
     /// The high watermark of the newest response.
     pub(super) leader_high_watermark: Offset,
     /// The snapshot that is being fetched, and how much of it is here.

@@ -36,6 +36,7 @@ impl Node {
             listener: LISTENER.to_owned(),
             bootstrap_servers: Vec::new(),
             auto_join: false,
+            joins_in_pairs: false,
             election_timeout_ms: 1000,
             election_backoff_max_ms: 1000,
             fetch_timeout_ms: 2000,
@@ -48,7 +49,7 @@ impl Node {
         let mut history = VoterHistory::default();
         history.note(None, &ControlRecord::KraftVersion { version: 1 });
         history.note(None, &ControlRecord::Voters(voters.iter().map(|id| voter(*id)).collect()));
-        let stored = Stored { election, log, voters: history };
+        let stored = Stored { election, log, voters: history, ..Stored::default() };
         let mut node = Node { raft: Raft::new(settings, stored, 7, 0), now: 0, out: Vec::new() };
         node.step(Input::Time);
         node

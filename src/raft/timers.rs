@@ -48,7 +48,7 @@ impl Raft {
     /// perhaps only removed nodes have the record that removes them, and no other one can win.
     fn may_nominate_itself(&self) -> bool {
         let may_count = || self.voters.may_count(&self.own, self.high_watermark);
-        !self.is_stopping && !self.is_installing && may_count()
+        !self.is_stopping && !self.is_installing && !self.is_rejoining && may_count()
     }
 
     fn work_unattached(&mut self, election_at: i64) -> bool {
@@ -198,6 +198,9 @@ impl Raft {
         let is_update = update.is_some();
         let request = update.unwrap_or_else(|| self.next_fetch());
         let is_sent = self.send(&address, leader, request);
+        if let Role::Follower(follower) = &mut self.role {
+            follower.has_asked |= is_update && is_sent;
+        }
         if let Role::Follower(follower) = &mut self.role
             && update_at <= self.now
             && (is_sent || !is_update)

@@ -106,6 +106,7 @@ impl Raft {
             has_leader: false,
             update_voter_at: self.now + self.settings.fetch_timeout_ms,
             has_updated_voter: false,
+            has_asked: false,
             leader_high_watermark: Offset::ZERO,
             download: None,
         }));
@@ -126,6 +127,10 @@ impl Raft {
                 self.become_follower(epoch, leader, self.leader_endpoints.clone());
             }
             _ => self.become_unattached(epoch, leader),
+        }
+        // The voters may have moved, so the bootstrap servers are asked before the next attempt.
+        if let Role::Unattached { election_at } = &mut self.role {
+            *election_at = (*election_at).max(self.now + self.settings.election_timeout_ms / 8);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Voters that join, leave or change their listeners (KIP-853). The leader makes one change at a
 //! time, so that the majorities before and after it overlap.
 
-use super::messages::Request;
+use super::messages::{NodeId, Request};
 use super::role::Role;
 use super::voters::{self, ReplicaKey, VoterSet};
 use super::{Caller, Effect, Raft};
@@ -20,13 +20,18 @@ pub(super) struct VoterChange {
     stage: Stage,
 }
 
+/// A node that is to become a voter; see [`Request::AddVoter`].
+#[derive(Clone, Debug)]
+pub(super) struct Applicant {
+    pub voter: Voter,
+    pub ack_when_committed: bool,
+    pub in_pairs: bool,
+}
+
 #[derive(Clone, Debug)]
 enum Stage {
     /// The new voter has to name its versions first.
-    Asked {
-        voter: Voter,
-        ack_when_committed: bool,
-    },
+    Asked(Applicant),
     Appending,
     Appended(Offset),
 }
@@ -60,7 +65,8 @@ impl Raft {
         self.effects.push(Effect::AppendControl(vec![record]));
     }
 
-    pub(super) fn on_add_voter(&mut self, caller: Caller, voter: Voter, ack_when_committed: bool) {
+    pub(super) fn on_add_voter(&mut self, caller: Caller, applicant: Applicant) {
+        let voter = &applicant.voter;
         let voters = match self.changeable_voters() {
             Ok(voters) => voters,
             Err(error) => return self.refuse(caller, error),
@@ -75,18 +81,26 @@ impl Raft {
         if !self.send(&address, Some(voter.id), Request::ApiVersions) {
             return self.refuse(caller, ErrorCode::RequestTimedOut);
         }
-        self.begin_change(caller, Stage::Asked { voter, ack_when_committed });
+        self.begin_change(caller, Stage::Asked(applicant));
+    }
+
+    /// A request to this node has failed. If it is the new voter, the change ends.
+    pub(super) fn on_no_answer(&mut self, node: Option<NodeId>) {
+        if let Role::Leader(leader) = &self.role
+            && let Some(VoterChange { stage: Stage::Asked(applicant), .. }) = &leader.change
+            && Some(applicant.voter.id) == node
+        {
+            self.end_change(ErrorCode::RequestTimedOut);
+        }
     }
 
     /// The new voter has answered.
     pub(super) fn on_api_versions(&mut self, range: Option<(i16, i16)>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(VoterChange { stage: Stage::Asked { voter, ack_when_committed }, .. }) =
-            &leader.change
-        else {
+        let Some(VoterChange { stage: Stage::Asked(applicant), .. }) = &leader.change else {
             return;
         };
-        let (mut voter, ack_when_committed) = (voter.clone(), *ack_when_committed);
+        let Applicant { mut voter, ack_when_committed, in_pairs } = applicant.clone();
         let replica = leader.find(&voters::key(&voter));
         let caught_up = replica.and_then(|replica| replica.caught_up_ms);
         let version = self.voters.kraft_version();
@@ -95,6 +109,15 @@ impl Raft {
         };
         if caught_up.is_none_or(|at| at <= self.now - CAUGHT_UP_MS) {
             return self.end_change(ErrorCode::RequestTimedOut);
+        }
+        // An even number of voters survives no more failures than the odd one below.
+        if in_pairs && self.voters.latest().len() % 2 == 1 {
+            let since = self.now - 2 * self.settings.fetch_timeout_ms;
+            let other = leader.unpaired.take().filter(|(id, at)| *id != voter.id && *at >= since);
+            if other.is_none() {
+                leader.unpaired = Some((voter.id, self.now));
+                return self.end_change(ErrorCode::RequestTimedOut);
+            }
         }
         voter.kraft_versions = range;
         let voters = self.voters.latest().with(voter);
@@ -120,8 +143,21 @@ impl Raft {
         if voters.len() == 1 {
             return self.refuse(caller, ErrorCode::InvalidRequest);
         }
+        if self.runs_twice(voter) {
+            return self.refuse(caller, ErrorCode::DuplicateVoter);
+        }
         self.append_voters(&voters.without(voter.id));
         self.begin_change(caller, Stage::Appending);
+    }
+
+    /// Whether a voter still fetches, and so does another node with its id: that one must not take
+    /// its place.
+    fn runs_twice(&self, voter: &ReplicaKey) -> bool {
+        let since = Some(self.now - self.settings.fetch_timeout_ms);
+        let replicas = self.leader().map_or(&[][..], |leader| leader.replicas());
+        let running =
+            replicas.iter().filter(|it| it.key.id == voter.id && it.last_fetch_ms > since);
+        running.count() > 1
     }
 
     /// A voter reports its listeners and versions. Without kraft.version 1 there is no place for
@@ -187,6 +223,9 @@ impl Raft {
     /// The request with which a follower corrects its entry among the voters, if that is necessary.
     pub(super) fn voter_update(&self) -> Option<Request> {
         let Role::Follower(follower) = &self.role else { return None };
+        if follower.has_asked || self.is_rejoining {
+            return None;
+        }
         let (own, epoch) = (&self.settings.own, self.election.epoch);
         let known = self.voters.latest().find(self.own.id);
         let update = || Request::UpdateVoter { epoch, voter: own.clone() };
@@ -197,10 +236,11 @@ impl Raft {
         if self.is_voter() {
             return (known != Some(own)).then(update);
         }
-        self.settings.auto_join.then(|| match known {
+        let in_pairs = self.settings.joins_in_pairs;
+        (self.settings.auto_join && !self.was_voter).then(|| match known {
             // This node had another disk.
             Some(former) => Request::RemoveVoter(voters::key(former)),
-            None => Request::AddVoter { voter: own.clone(), ack_when_committed: false },
+            None => Request::AddVoter { voter: own.clone(), ack_when_committed: false, in_pairs },
         })
     }
 }

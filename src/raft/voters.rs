@@ -93,6 +93,11 @@ impl VoterHistory {
         VoterHistory { configured: VoterSet::new(configured), ..VoterHistory::default() }
     }
 
+    /// Replaces the voters that count until the log names some.
+    pub fn configure(&mut self, configured: Vec<Voter>) {
+        self.configured = VoterSet::new(configured);
+    }
+
     /// Notes a control record of the log, or of a snapshot: those count as written at the
     /// snapshot's last offset. Records of other types change nothing.
     pub fn note(&mut self, offset: Option<Offset>, record: &ControlRecord) {

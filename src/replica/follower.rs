@@ -117,7 +117,7 @@ impl Replica {
 
     /// Where the logs of leader and follower part at the latest: the leader's epoch `theirs` ends
     /// there in one of them. A follower without this epoch keeps only its older ones, and asks again.
-    fn common_end(&self, (epoch, theirs): (LeaderEpoch, Offset)) -> Offset {
+    pub fn common_end(&self, (epoch, theirs): (LeaderEpoch, Offset)) -> Offset {
         match self.log.epoch_end(epoch) {
             Some((own, end)) if own == epoch => end.min(theirs),
             Some((_, end)) => end,

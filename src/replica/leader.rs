@@ -142,6 +142,11 @@ impl Leader {
             // Until it has caught up again, producers do not wait for it.
             (follower.may_return, follower.caught_up_ms) = (false, i64::MIN);
         }
+        let is_joining = |id: &i32| !self.isr.contains(id) && isr.contains(id);
+        for follower in self.followers.iter_mut().filter(|it| is_joining(&it.id)) {
+            // The follower has all committed records, and gets the whole time to copy the others.
+            follower.caught_up_ms = follower.caught_up_ms.max(follower.last_fetch_ms);
+        }
         self.isr = isr;
     }
 

@@ -10,6 +10,9 @@ use super::schema::Schema;
 use super::value::{PutError, Value, Wire};
 use crate::base::{Cursor, put_uvarint};
 
+/// The tag of what klog adds to Kafka's structures. Kafka counts its own tags from 0.
+const KLOG_TAG: u32 = 0x6b6c;
+
 /// Tagged fields that klog does not know, in ascending order of tag. An empty one takes one word.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(
@@ -21,6 +24,28 @@ pub struct UnknownTags(Option<Box<Vec<(u32, Bytes)>>>);
 impl UnknownTags {
     pub fn as_slice(&self) -> &[(u32, Bytes)] {
         self.0.as_deref().map_or(&[], Vec::as_slice)
+    }
+
+    /// Only klog's own field. The structure that has it says what it means; Apache Kafka skips it.
+    pub fn of_klog(value: Option<Bytes>) -> UnknownTags {
+        UnknownTags(value.map(|value| Box::new(vec![(KLOG_TAG, value)])))
+    }
+
+    /// klog's own field without a value, if `is_set`.
+    pub fn klog_flag(is_set: bool) -> UnknownTags {
+        UnknownTags::of_klog(is_set.then(Bytes::new))
+    }
+
+    /// The value of klog's own field.
+    pub fn klog(&self) -> Option<&Bytes> {
+        self.as_slice().iter().find(|(tag, _)| *tag == KLOG_TAG).map(|(_, value)| value)
+    }
+
+    /// Sets klog's own field, and keeps the others.
+    pub fn set_klog(&mut self, value: Bytes) {
+        let tags = self.0.get_or_insert_default();
+        tags.retain(|(tag, _)| *tag != KLOG_TAG);
+        tags.insert(tags.partition_point(|(tag, _)| *tag < KLOG_TAG), (KLOG_TAG, value));
     }
 }
 

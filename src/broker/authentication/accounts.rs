@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{SaslSettings, TokenLogins};
+use super::{SaslListeners, SaslSettings, TokenLogins};
 use crate::auth::{
     Accounts, DEFAULT_ITERATIONS, DelegationOwner, SaslMechanism, ScramCredential, TokenFault,
     TokenOwner,
@@ -18,20 +18,35 @@ use crate::quorum::MetadataStore;
 pub struct BrokerAccounts {
     /// `None` for a listener without SASL.
     pub sasl: Option<Arc<SaslSettings>>,
-    store: Arc<dyn MetadataStore>,
+    /// `None` for a node that has no metadata yet.
+    store: Option<Arc<dyn MetadataStore>>,
     tokens: Arc<TokenLogins>,
     os: Os,
 }
 
 impl BrokerAccounts {
     pub fn new(node: &Node, listener: &ListenerName) -> BrokerAccounts {
-        let named = node.sasl.iter().find(|(name, _)| listener.is(name));
+        let (store, tokens) = (Some(node.store.clone()), node.token_logins.clone());
         BrokerAccounts {
-            sasl: named.map(|(_, sasl)| sasl.clone()),
-            store: node.store.clone(),
-            tokens: node.token_logins.clone(),
+            sasl: of_listener(&node.sasl, listener),
+            store,
+            tokens,
             os: node.os.clone(),
         }
+    }
+
+    /// Only the accounts in the configuration.
+    pub fn without_metadata(
+        sasl: &SaslListeners,
+        listener: &ListenerName,
+        os: &Os,
+    ) -> BrokerAccounts {
+        let tokens = Arc::new(TokenLogins::new(None));
+        BrokerAccounts { sasl: of_listener(sasl, listener), store: None, tokens, os: os.clone() }
+    }
+
+    fn image(&self) -> Arc<Image> {
+        self.store.as_ref().map(|store| store.image()).unwrap_or_default()
     }
 
     /// Reads the keys for tokens again, unless this has just happened.
@@ -53,7 +68,7 @@ impl Accounts for BrokerAccounts {
         user: &str,
         is_token: bool,
     ) -> Option<ScramCredential> {
-        let image = self.store.image();
+        let image = self.image();
         match is_token {
             true => self.tokens.credential(&image, mechanism, user, self.os.clock.now()),
             false => image.scram_credential(user, mechanism),
@@ -61,7 +76,7 @@ impl Accounts for BrokerAccounts {
     }
 
     fn token_owner(&self, id: &str) -> Option<DelegationOwner> {
-        self.tokens.owner(&self.store.image(), id, self.os.clock.now())
+        self.tokens.owner(&self.image(), id, self.os.clock.now())
     }
 
     fn check_token(&self, token: &str) -> Result<TokenOwner, TokenFault> {
@@ -72,15 +87,19 @@ impl Accounts for BrokerAccounts {
     /// The id of a broker's first log directory. Every node knows this id and it stays the same, but
     /// no client can ask for it without the permission to list users.
     fn decoy_seed(&self) -> Vec<u8> {
-        seed(&self.store.image())
+        seed(&self.image())
     }
 
     /// Those of the first user.
     fn decoy_iterations(&self, mechanism: SaslMechanism) -> i32 {
-        let (image, number) = (self.store.image(), mechanism.scram_number());
+        let (image, number) = (self.image(), mechanism.scram_number());
         let first = image.scram_records().find(|record| Some(record.mechanism) == number);
         first.map_or(DEFAULT_ITERATIONS, |record| record.iterations)
     }
+}
+
+fn of_listener(sasl: &SaslListeners, listener: &ListenerName) -> Option<Arc<SaslSettings>> {
+    sasl.iter().find(|(name, _)| listener.is(name)).map(|(_, sasl)| sasl.clone())
 }
 
 fn seed(image: &Image) -> Vec<u8> {

@@ -47,6 +47,10 @@ pub struct Authorizer {
 }
 
 impl Authorizer {
+    pub fn is_super_user(&self, principal: &Principal) -> bool {
+        self.super_users.contains(principal)
+    }
+
     /// `None` if everyone may do everything.
     pub fn new(config: &BrokerConfig) -> Option<Authorizer> {
         config.checks_acls.then(|| Authorizer {

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::ClusterContext;
 use super::fetcher::TopicIdPartition;
+use super::{ClusterContext, cuts, missed_deletes};
 use crate::base::{ErrorCode, LeaderEpoch, Offset, with_causes};
 use crate::broker::partition::Partition;
 use crate::log;
@@ -71,12 +71,31 @@ fn apply(context: &ClusterContext, fetched: Fetched) -> Outcome {
         diverging,
         records: data.records.map(Records::into_bytes).unwrap_or_default(),
     };
+    if let Some(diverging) = diverging {
+        let cut = partition.replica().common_end(diverging);
+        if !cuts::may_cut(context, &partition, &position, (cut, answer.high_watermark)) {
+            return Outcome::Failed;
+        }
+    }
     let mut replica = partition.replica();
     if partition.is_deleted() {
         return Outcome::Failed;
     }
     let before = replica.log.end();
-    let applied = replica.apply(&position, answer, context.os.clock.now());
+    let (now, leader_committed) = (context.os.clock.now(), answer.high_watermark);
+    let is_current = replica.fetch_position() == Some(position);
+    let applied = if is_current
+        && missed_deletes::may_have_missed(&partition, &replica.log, &answer.records, now)
+    {
+        tracing::warn!(partition = %partition.id, "the replica was away for longer than delete.retention.ms; copying the compacted log again");
+        let emptied = replica.log.truncate_fully_to(Offset::ZERO, now);
+        emptied.map(|()| Applied::Outdated).map_err(ApplyError::from)
+    } else {
+        replica.apply(&position, answer, now)
+    };
+    if let Ok(Applied::Appended { .. }) = applied {
+        missed_deletes::note_progress(&partition, &replica.log, leader_committed, now);
+    }
     let (end, offline) = (replica.log.end(), replica.log.is_offline());
     partition.truncated(&replica);
     if let Ok(Applied::Appended { committed: true, .. }) = applied {

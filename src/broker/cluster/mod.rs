@@ -3,6 +3,7 @@
 //! of this.
 
 mod apply;
+mod cuts;
 mod dir_assignments;
 mod fetch_session;
 mod fetcher;
@@ -10,6 +11,7 @@ mod fetchers;
 mod forwarding;
 mod heartbeats;
 mod isr_changes;
+mod missed_deletes;
 mod observe;
 mod out_of_range;
 mod peers;

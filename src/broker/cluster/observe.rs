@@ -1,6 +1,5 @@
 //! The steps before a registration: read the cluster's metadata, and the proof of a clean stop.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::base::{BrokerId, TopicId};
@@ -30,12 +29,12 @@ pub async fn observe(
 
 /// The broker epoch before the last stop, if all log directories still have every acknowledged record;
 /// else -1.
-pub fn last_broker_epoch(os: &Os, dirs: &[Arc<LogDir>], unopened: &[PathBuf]) -> i64 {
+pub fn last_broker_epoch(os: &Os, dirs: &[Arc<LogDir>]) -> i64 {
     let boot_id = os.boot_id();
     let epoch = |dir: &Arc<LogDir>| dir.last_broker_epoch(boot_id.as_deref());
     let mut epochs = dirs.iter().map(|dir| epoch(dir).unwrap_or(-1));
     match epochs.next() {
-        Some(first) if unopened.is_empty() && epochs.all(|other| other == first) => first,
+        Some(first) if epochs.all(|other| other == first) => first,
         _ => -1,
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{ClusterContext, PeerError};
+use super::{ClusterContext, PeerError, cuts};
 use crate::base::{ErrorCode, Offset, with_causes};
 use crate::broker::partition::Partition;
 use crate::net::RequestConnection;
@@ -39,7 +39,11 @@ pub async fn reset(
         _ => return Err(NotReset),
     };
     let (partition, position, now) = (partition.clone(), *position, context.os.clock.now());
+    let context = context.clone();
     let reset = move || {
+        if !cuts::may_cut(&context, &partition, &position, (end, end.get())) {
+            return Err(NotReset);
+        }
         let before = partition.log().end();
         let mut replica = partition.replica();
         let done = replica.reset_to(&position, (start, end), now);

@@ -7,6 +7,7 @@ use crate::config::BrokerConfig;
 use crate::meta::records::nodes::BrokerEndpoint;
 use crate::meta::{BROKER_FEATURES, Image};
 use crate::quorum::{ControllerLink, MetadataStore};
+use crate::wire::UnknownTags;
 use crate::wire::broker_registration::{BrokerRegistrationRequest, Feature, Listener};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -44,6 +45,8 @@ pub struct Registered {
     /// The broker epoch at the last clean stop; -1 after a crash. It proves that no acked record was
     /// lost.
     pub previous_epoch: i64,
+    /// Whether the directories look like those of a killed process, with all records in the page cache.
+    pub was_killed: bool,
 }
 
 /// Registers the broker, and returns its broker epoch once the metadata of this node contain it.
@@ -97,6 +100,7 @@ async fn send(
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: broker.log_dirs.clone(),
         previous_broker_epoch: broker.previous_epoch,
+        unknown_tags: UnknownTags::klog_flag(broker.was_killed),
         ..Default::default()
     };
     let limit = Duration::from_millis(u64::try_from(config.registration_timeout_ms).unwrap_or(0));
@@ -111,7 +115,9 @@ async fn send(
                 }
                 ErrorCode::DuplicateBrokerRegistration if begun.elapsed() < limit => {
                     if is_first {
-                        tracing::info!("waiting for the end of this broker's last session");
+                        tracing::warn!(
+                            "waiting for the end of this broker's last session; or another node has this node.id"
+                        );
                     }
                     ErrorCode::DuplicateBrokerRegistration.to_string()
                 }

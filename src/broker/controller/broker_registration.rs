@@ -6,7 +6,7 @@ use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
 use crate::meta::records::nodes::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
-use crate::meta::{ClusterAnswer, ClusterCommand, Joining};
+use crate::meta::{ClusterAnswer, ClusterCommand, Joining, proven_epoch};
 use crate::quorum::MetadataStore;
 use crate::wire::broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse};
 
@@ -28,7 +28,8 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
             && controller.with_sessions(|sessions, image, now| sessions.is_alive(image, id, now));
         let image = node.image();
         let is_new = image.broker(id).is_none() && image.brokers().next().is_some();
-        let previous_epoch = request.previous_broker_epoch;
+        let was_killed = request.unknown_tags.klog().is_some();
+        let previous_epoch = proven_epoch(&image, id, request.previous_broker_epoch, was_killed);
         let broker = record(request, controller.store.status().high_watermark);
         let least_free_id = match id {
             0.. => None,
@@ -46,6 +47,10 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
                 BrokerRegistrationResponse { broker_epoch, ..Default::default() }
             }
             Ok(_) => refused(ErrorCode::UnknownServerError),
+            Err(error) if has_session && controller.hears_from(id) => {
+                tracing::error!(broker = id, %error, "refused a second node with the same id");
+                refused(error.code())
+            }
             Err(error) => {
                 tracing::info!(broker = id, %error, "refused a broker");
                 refused(error.code())

@@ -5,12 +5,12 @@ use super::Controller;
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::quorum::CONTROLLERS;
 use crate::raft::Endpoints;
+use crate::wire::UnknownTags;
 use crate::wire::describe_cluster::{
     DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse,
 };
-
-const CONTROLLERS: i8 = 2;
 
 pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterResponse> {
     let Call { node, request, .. } = call;
@@ -34,6 +34,7 @@ pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterRespon
             controller_id: quorum.leader,
             brokers: nodes.collect(),
             error_message: None,
+            unknown_tags: UnknownTags::klog_flag(quorum.is_empty),
             ..Default::default()
         }
     })

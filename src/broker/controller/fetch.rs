@@ -8,9 +8,7 @@ use crate::broker::reply::Reply;
 use crate::wire::fetch::{FetchRequest, FetchResponse};
 
 pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
-    let is_foreign =
-        call.request.cluster_id.as_ref().is_some_and(|id| **id != *call.node.cluster_id);
-    if is_foreign {
+    if quorum_api::is_foreign(&call) {
         // A broker that has joined another cluster stops and says so.
         let error_code = ErrorCode::InconsistentClusterId.to_wire();
         return Reply::ready(FetchResponse { error_code, ..Default::default() });

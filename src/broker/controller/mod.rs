@@ -4,6 +4,7 @@
 
 mod allocate_producer_ids;
 mod alter_partition;
+mod arrival;
 mod assign_replicas_to_dirs;
 mod broker_heartbeat;
 mod broker_registration;
@@ -11,6 +12,7 @@ mod controller_registration;
 mod describe_cluster;
 mod envelope;
 mod fetch;
+mod lobby;
 mod own_broker;
 mod probe;
 mod quorum_api;
@@ -26,6 +28,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+pub use self::arrival::IdentityError;
 pub use self::own_broker::register_own;
 pub use self::quorum_place::QuorumPlace;
 pub use self::served::controller_served;
@@ -65,6 +68,8 @@ pub struct Controller {
     sessions: Mutex<(i32, Sessions)>,
     /// The connections of the brokers' heartbeats.
     lifelines: Mutex<BTreeMap<i32, SocketAddr>>,
+    /// The brokers whose addresses this node can reach, each with its broker epoch.
+    reached: Mutex<BTreeMap<i32, i64>>,
     stopping: CancellationToken,
     started: Instant,
 }
@@ -86,11 +91,15 @@ impl Controller {
             session_ms: config.broker_session_ms,
             sessions: Mutex::new((0, sessions)),
             lifelines: Mutex::default(),
+            reached: Mutex::default(),
             stopping: stopping.clone(),
             started: Instant::now(),
         });
         tokio::spawn(watch_sessions(controller.clone(), stopping.clone()));
         tokio::spawn(controller_registration::keep(controller.clone(), stopping.clone()));
+        tokio::spawn(
+            stopping.clone().run_until_cancelled_owned(probe::reach_all(controller.clone())),
+        );
         let elect = |interval, command| {
             tokio::spawn(repeat(controller.clone(), interval, command, stopping.clone()));
         };
@@ -142,8 +151,12 @@ pub fn endpoint(config: &BrokerConfig, bound: SocketAddr) -> Option<BrokerEndpoi
     let listener = config.controller_sockets.first()?;
     let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
     let at = advertised.unwrap_or(listener);
+    let as_voter = config.quorum.voters.iter().filter(|(id, ..)| *id == config.node_id);
+    let for_clients = config.advertised_listeners.iter().map(|at| &at.host);
+    let mut hosts =
+        [&at.host].into_iter().chain(as_voter.map(|(_, host, _)| host)).chain(for_clients);
     // Without an address to advertise, only nodes on this machine find the controller.
-    let host = if endpoints::is_unspecified(&at.host) { "localhost" } else { &at.host };
+    let host = hosts.find(|host| !endpoints::is_unspecified(host)).map_or("localhost", |host| host);
     Some(BrokerEndpoint {
         name: listener.name.as_str().into(),
         host: host.into(),
@@ -220,11 +233,15 @@ async fn repeat(
             () = stopping.cancelled() => return,
             () = tokio::time::sleep(interval) => {}
         }
-        if controller.is_active()
-            && let Err(error) = controller.submit(command.clone()).await
-            && controller.is_active()
-        {
-            tracing::warn!(%error, "cannot change the leaders or replicas of partitions; retrying later");
+        while controller.is_active() {
+            match controller.submit(command.clone()).await {
+                Ok(ClusterAnswer::Unfinished) => continue,
+                Err(error) if controller.is_active() => {
+                    tracing::warn!(%error, "cannot change the leaders or replicas of partitions; retrying later");
+                }
+                Ok(_) | Err(_) => {}
+            }
+            break;
         }
     }
 }

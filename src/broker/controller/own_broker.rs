@@ -3,7 +3,9 @@
 use crate::broker::cluster::Registered;
 use crate::config::BrokerConfig;
 use crate::meta::records::nodes::{BrokerFeature, RegisterBrokerRecord};
-use crate::meta::{Answer, BROKER_FEATURES, ClusterAnswer, ClusterCommand, Command, Joining};
+use crate::meta::{
+    Answer, BROKER_FEATURES, ClusterAnswer, ClusterCommand, Command, Joining, proven_epoch,
+};
 use crate::quorum::{ControllerStore, MetadataStore, SubmitError};
 
 /// Registers the broker, and returns its broker epoch. The only broker of a cluster leads its
@@ -40,7 +42,8 @@ pub async fn register_own(
         return Ok(broker_epoch);
     }
     // The process that was registered before has ended: this one holds the lock of its directories.
-    let previous_epoch = own.previous_epoch;
+    let previous_epoch =
+        proven_epoch(&store.image(), config.node_id, own.previous_epoch, own.was_killed);
     let joining = Joining { broker, previous_epoch, has_session: false, least_free_id: None };
     let command = Command::Cluster(ClusterCommand::Join(Box::new(joining)));
     match store.submit(command).await.map(Answer::cluster)? {

@@ -1,7 +1,11 @@
 //! Notices that a broker's process has ended, long before its session does: the connection of its
 //! heartbeats is closed, and nothing listens at its addresses any more. A new active controller looks at
 //! all brokers at once. Without these hints, sessions still end.
+//!
+//! A firewall refuses connections too. So a refusal counts only from a process that this controller has
+//! reached before.
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,6 +22,7 @@ use crate::wire::broker_registration::BrokerRegistrationRequest;
 
 /// A machine that is down refuses no connection. Then the session decides.
 const TIMEOUT: Duration = Duration::from_millis(200);
+const REACHED_WITHIN: Duration = Duration::from_secs(5);
 /// The number of attempts at an address that closes each connection, and the pause in between.
 const ATTEMPTS: usize = 50;
 const PAUSE: Duration = Duration::from_millis(5);
@@ -26,6 +31,11 @@ impl Controller {
     /// Notes the connection of a broker's heartbeats.
     pub(super) fn heard_from(&self, broker: i32, connection: SocketAddr) {
         self.lifelines.lock().insert(broker, connection);
+    }
+
+    /// Whether a process with this id keeps a connection for its heartbeats.
+    pub(super) fn hears_from(&self, broker: i32) -> bool {
+        self.lifelines.lock().contains_key(&broker)
     }
 
     /// A connection to this controller was closed.
@@ -47,9 +57,7 @@ impl Controller {
         let has_all = known.end_points.iter().all(|at| {
             request.listeners.iter().any(|new| (&new.host, new.port) == (&at.host, at.port))
         });
-        has_all
-            && !known.end_points.is_empty()
-            && !self.lifelines.lock().contains_key(&request.broker_id)
+        has_all && !known.end_points.is_empty() && !self.hears_from(request.broker_id)
     }
 
     /// Looks at all brokers.
@@ -60,10 +68,37 @@ impl Controller {
     }
 }
 
+/// Connects once to each process of a broker. Its sockets are bound before it registers.
+pub async fn reach_all(controller: Arc<Controller>) {
+    let (mut changes, mut tried) = (controller.store.changes(), BTreeMap::new());
+    loop {
+        for broker in controller.store.image().brokers().filter(|broker| !broker.fenced) {
+            if tried.insert(broker.broker_id, broker.broker_epoch) != Some(broker.broker_epoch) {
+                tokio::spawn(reach(controller.clone(), broker.clone()));
+            }
+        }
+        if changes.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+async fn reach(controller: Arc<Controller>, broker: RegisterBrokerRecord) {
+    for at in &broker.end_points {
+        if let Ok(Ok(_)) = timeout(REACHED_WITHIN, TcpStream::connect((&*at.host, at.port))).await {
+            let mut reached = controller.reached.lock();
+            let epoch = reached.entry(broker.broker_id).or_default();
+            *epoch = broker.broker_epoch.max(*epoch);
+            return;
+        }
+    }
+}
+
 async fn probe(controller: Arc<Controller>, id: i32) {
     let image = controller.store.image();
     let Some(broker) = image.broker(id).filter(|broker| !broker.fenced) else { return };
-    if is_gone(broker).await {
+    let was_reached = controller.reached.lock().get(&id) == Some(&broker.broker_epoch);
+    if was_reached && is_gone(broker).await {
         controller.with_sessions(|sessions, _, _| sessions.end(id));
         fence_expired(&controller, "its process has ended").await;
     }

@@ -15,6 +15,9 @@ where
     R: QuorumApi + Send + 'static,
     R::Response: Send,
 {
+    if is_foreign(&call) {
+        return Reply::Close;
+    }
     let Call { node, request, .. } = call;
     let Some(controller) = node.controller.clone() else { return Reply::Close };
     let dialect = controller.store.dialect().clone();
@@ -34,4 +37,15 @@ where
             None => Reply::Close,
         }
     }))
+}
+
+/// Whether a node of another cluster has sent the request. Logs that.
+pub fn is_foreign<R: QuorumApi>(call: &Call<R>) -> bool {
+    let own = &call.node.cluster_id;
+    let Some(other) = call.request.cluster_id().filter(|other| other != own) else { return false };
+    if let Some(suppressed) = call.node.log_limiter.allow() {
+        let peer = call.origin.peer.ip();
+        tracing::error!(%peer, other, own, suppressed, "a node of another cluster takes this one for its controller");
+    }
+    true
 }

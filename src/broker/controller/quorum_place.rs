@@ -1,23 +1,14 @@
 //! This node's place in the quorum of controllers, from its configuration.
 
-use std::net::{SocketAddr, UdpSocket};
-use std::pin::pin;
-use std::time::Duration;
-
-use sha2::{Digest as _, Sha256};
-use tokio::time::timeout;
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 
 use super::endpoint;
 use crate::base::{BrokerId, TopicId};
 use crate::broker::node_links::NodeLinks;
 use crate::config::{BrokerConfig, Listener};
-use crate::log::file_names::META_PROPERTIES;
 use crate::meta::records::nodes::BrokerEndpoint;
 use crate::net::ConnectionSettings;
-use crate::quorum::{QuorumSettings, find_cluster_id};
-
-/// How long the controllers of a new cluster wait for one that knows its id.
-const ASKED_FOR: Duration = Duration::from_secs(3);
+use crate::quorum::{Arrival, QuorumSettings};
 
 #[derive(Clone, Debug, Default)]
 pub struct QuorumPlace {
@@ -25,7 +16,12 @@ pub struct QuorumPlace {
     pub endpoint: Option<BrokerEndpoint>,
     /// The configured addresses of other controllers.
     others: Vec<(String, u16)>,
-    connection: ConnectionSettings,
+    pub connection: ConnectionSettings,
+    /// Whether the first bootstrap server is this node.
+    pub(super) is_listed_first: bool,
+    pub(super) arrival: Arrival,
+    /// Whether only the call of a leader has told this node of its quorum.
+    was_called: bool,
 }
 
 impl QuorumPlace {
@@ -35,18 +31,24 @@ impl QuorumPlace {
         bound: Option<SocketAddr>,
         links: &NodeLinks,
     ) -> QuorumPlace {
-        let endpoint = bound.and_then(|bound| endpoint(config, bound));
-        let Some(own) = &endpoint else { return QuorumPlace::default() };
+        let Some((own, bound)) = bound.and_then(|bound| Some((endpoint(config, bound)?, bound)))
+        else {
+            return QuorumPlace::default();
+        };
         let voters = config.quorum.voters.iter().filter(|(id, ..)| *id != config.node_id);
         let mut others: Vec<(String, u16)> =
             voters.map(|(_, host, port)| (host.clone(), *port)).collect();
-        for (host, port) in &config.quorum.servers {
-            let is_own = *port == own.port && (*host == *own.host || is_local(host).await);
+        let mut is_listed_first = false;
+        for (at, (host, port)) in config.quorum.servers.iter().enumerate() {
+            let is_own =
+                *port == own.port && (*host == *own.host || reaches(host, bound.ip()).await);
+            is_listed_first |= is_own && at == 0;
             if !is_own && !others.contains(&(host.clone(), *port)) {
                 others.push((host.clone(), *port));
             }
         }
-        QuorumPlace { endpoint, others, connection: links.controllers.clone() }
+        let (endpoint, connection) = (Some(own), links.controllers.clone());
+        QuorumPlace { endpoint, others, connection, is_listed_first, ..QuorumPlace::default() }
     }
 
     /// Whether the configuration names other controllers.
@@ -54,30 +56,21 @@ impl QuorumPlace {
         !self.others.is_empty()
     }
 
-    /// The id of the cluster that a new node joins; `None` if the node founds a cluster, or knows the
-    /// id. Waits until another controller answers.
-    pub async fn cluster_to_join(&self, config: &BrokerConfig) -> Option<String> {
-        let is_new = !config.log_dirs.iter().any(|dir| dir.join(META_PROPERTIES).exists());
-        if !is_new || !self.has_others() {
-            return None;
-        }
+    /// Whether no other node can give this one the metadata.
+    pub fn is_on_its_own(&self) -> bool {
+        !self.has_others() || self.arrival == Arrival::Founds
+    }
+
+    /// The other controllers, as `host:port`.
+    pub fn addresses(&self) -> Vec<String> {
         let address = |(host, port): &(String, u16)| Listener::plaintext(host, *port).address();
-        let others: Vec<String> = self.others.iter().map(address).collect();
-        tracing::info!(
-            controllers = others.join(", "),
-            "asking the other controllers for the cluster's id"
-        );
-        let mut asked = pin!(find_cluster_id(&others, &self.connection));
-        if let Ok(id) = timeout(ASKED_FOR, &mut asked).await {
-            return Some(id);
-        }
-        if !config.quorum.voters.is_empty() {
-            return Some(id_of(&config.quorum.voters));
-        }
-        tracing::warn!(
-            "no other controller answers yet; the first node of a new cluster names only itself in controller.quorum.bootstrap.servers"
-        );
-        Some(asked.await)
+        self.others.iter().map(address).collect()
+    }
+
+    /// Lets this node take the place of its former self in the quorum of `leader`.
+    pub(super) fn rejoin_at(&mut self, leader: (String, u16)) {
+        self.others.push(leader);
+        self.was_called = true;
     }
 
     pub fn settings(
@@ -87,12 +80,15 @@ impl QuorumPlace {
         directory_id: TopicId,
     ) -> QuorumSettings {
         let endpoint = |at: &BrokerEndpoint| (at.name.to_string(), at.host.to_string(), at.port);
+        let mut quorum = config.quorum.clone();
+        quorum.auto_join |= self.was_called;
         QuorumSettings {
+            arrival: self.arrival,
             node: BrokerId::from_wire(config.node_id).unwrap_or_default(),
             directory_id,
             cluster_id: cluster_id.to_owned(),
             endpoints: self.endpoint.iter().map(endpoint).collect(),
-            config: config.quorum.clone(),
+            config: quorum,
             others: self.others.clone(),
             snapshot_bytes: config.metadata_snapshot_bytes,
             connection: self.connection.clone(),
@@ -101,22 +97,20 @@ impl QuorumPlace {
     }
 }
 
-/// The id of a new cluster whose controllers all have the same `controller.quorum.voters`, and start
-/// together: each finds the same one.
-fn id_of(voters: &[(i32, String, u16)]) -> String {
-    let mut voters = voters.to_vec();
-    voters.sort_unstable();
-    let mut hash = Sha256::new();
-    for (id, host, port) in voters {
-        hash.update(format!("{id}@{host}:{port},"));
-    }
-    let mut id = [0; 16];
-    id.copy_from_slice(&hash.finalize()[..16]);
-    TopicId(id).to_string()
+/// Whether connections to `host` reach a socket of this machine that is bound to `bound`.
+async fn reaches(host: &str, bound: IpAddr) -> bool {
+    let is_bound = |at: SocketAddr| at.ip() == bound || bound.is_unspecified() && is_local(at);
+    let found = tokio::net::lookup_host((host, 0)).await;
+    found.is_ok_and(|mut addresses| addresses.any(is_bound))
 }
 
-/// Whether a host is this machine: only its own addresses can be bound.
-async fn is_local(host: &str) -> bool {
+/// Whether `host` is known, and is another machine.
+pub(super) async fn is_elsewhere(host: &str) -> bool {
     let found = tokio::net::lookup_host((host, 0)).await;
-    found.is_ok_and(|mut addresses| addresses.any(|address| UdpSocket::bind(address).is_ok()))
+    found.is_ok_and(|mut addresses| !addresses.any(is_local))
+}
+
+/// Only this machine's own addresses can be bound.
+fn is_local(address: SocketAddr) -> bool {
+    UdpSocket::bind(address).is_ok()
 }

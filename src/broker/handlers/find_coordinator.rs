@@ -59,6 +59,16 @@ async fn create_topic(node: &Arc<Node>, key_type: i8) -> Result<CoordinatorTopic
     match topic.create(node).await.map_err(ApiError::from) {
         // Too few brokers are running. Clients retry only this code.
         Err(error) if error.code == ErrorCode::InvalidReplicationFactor => {
+            if node.log_limiter.allow().is_some() {
+                let key = match topic {
+                    CoordinatorTopic::Offsets => "offsets.topic.replication.factor",
+                    CoordinatorTopic::Transactions => "transaction.state.log.replication.factor",
+                };
+                tracing::warn!(
+                    "cannot create {}, and clients wait for it: start more brokers, or lower {key}",
+                    topic.name()
+                );
+            }
             Err(ApiError { code: ErrorCode::CoordinatorNotAvailable, ..error })
         }
         created => created.map(|()| topic),

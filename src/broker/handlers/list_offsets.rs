@@ -29,6 +29,8 @@ const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
 /// The replica id of consumers.
 const CONSUMER: i32 = -1;
+/// The replica id of tools that ask a follower.
+const DEBUGGING: i32 = -2;
 
 /// The kind of client, which decides where the log ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -118,12 +120,12 @@ fn look_up(node: &Node, version: i16, request: ListOffsetsRequest) -> ListOffset
                     Err(ErrorCode::UnsupportedVersion),
                 );
             }
-            let found = partition_lookup::find_led(
-                logs.as_ref(),
-                wanted.partition_index,
-                ErrorCode::UnknownTopicOrPartition,
-                wanted.current_leader_epoch,
-            )
+            let (logs, index) = (logs.as_ref(), wanted.partition_index);
+            let unknown = ErrorCode::UnknownTopicOrPartition;
+            let found = match request.replica_id {
+                DEBUGGING => partition_lookup::find(logs, index, unknown),
+                _ => partition_lookup::find_led(logs, index, unknown, wanted.current_leader_epoch),
+            }
             .and_then(|partition| {
                 if partition.is_deleted() {
                     return Err(ErrorCode::UnknownTopicOrPartition);

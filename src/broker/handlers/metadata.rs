@@ -17,6 +17,7 @@ use crate::broker::endpoints::endpoint;
 use crate::broker::node::Node;
 use crate::broker::partitions::Slot;
 use crate::broker::reply::Reply;
+use crate::meta::is_replica_offline;
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{Image, Topic};
 use crate::net::ListenerName;
@@ -231,15 +232,21 @@ fn without_leader(version: i16) -> ErrorCode {
 
 /// Returns a function that lists the offline replicas of a partition.
 pub fn offline_replicas(node: &Node, topic: &Topic) -> impl Fn(&PartitionRecord) -> Vec<i32> {
-    let logs = node.partitions.topic_by_id(topic.id);
+    let (logs, image) = (node.partitions.topic_by_id(topic.id), node.image());
+    let own = node.config.node_id;
     move |partition| {
         let at = usize::try_from(partition.partition_id).unwrap_or(usize::MAX);
         let slot = logs.as_ref().and_then(|logs| logs.slots.get(at));
-        match slot {
-            Some(Slot::Online(served)) if served.is_damaged() => partition.replicas.clone(),
-            Some(Slot::Offline(_)) => partition.replicas.clone(),
-            _ => Vec::new(),
-        }
+        let is_own_offline = match slot {
+            Some(Slot::Online(served)) => served.is_damaged(),
+            Some(Slot::Offline(_)) => true,
+            Some(Slot::Remote) | None => false,
+        };
+        let is_offline = |id: &i32| match *id == own {
+            true => is_own_offline,
+            false => is_replica_offline(&image, partition, *id),
+        };
+        partition.replicas.iter().copied().filter(is_offline).collect()
     }
 }
 

@@ -53,6 +53,11 @@ pub fn of(phase: Phase, node: Option<&Node>) -> Health {
     }
 }
 
+/// The health of a starting node that waits for others.
+pub fn waiting(reason: String) -> Health {
+    Health { status: "starting", reason: Some(reason) }
+}
+
 impl Health {
     /// Whether the node serves everything.
     pub fn is_healthy(&self) -> bool {

@@ -29,6 +29,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::listener_tls::{METRICS, SecuredListener};
 use super::node::Node;
 use super::start_error::StartError;
+use super::waiting::Waiting;
 use crate::base::TopicName;
 use crate::config::BrokerConfig;
 use crate::http::{Page, PageRequest, PageSource, Server, TlsConfigs};
@@ -56,6 +57,7 @@ pub struct Metrics {
 struct Pages {
     node: OnceLock<Weak<Node>>,
     state: AtomicU8,
+    waiting: Arc<Waiting>,
     started_ms: i64,
     token: Option<RequiredToken>,
     /// Whether the metrics are only for clients with TLS.
@@ -80,6 +82,7 @@ impl Metrics {
         config: &BrokerConfig,
         os: &Os,
         secured: &[SecuredListener],
+        waiting: &Arc<Waiting>,
     ) -> Result<Option<Metrics>, StartError> {
         let Some(listener) = &config.metrics_listener else { return Ok(None) };
         let token = RequiredToken::load(&config.metrics_security)?;
@@ -93,6 +96,7 @@ impl Metrics {
         let pages = Arc::new(Pages {
             node: OnceLock::new(),
             state: AtomicU8::new(Phase::Starting as u8),
+            waiting: waiting.clone(),
             started_ms: os.clock.now().0,
             token,
             has_tls: tls.is_some(),
@@ -149,7 +153,10 @@ impl Pages {
     }
 
     fn health(&self) -> health::Health {
-        health::of(self.state(), self.node().as_deref())
+        match self.waiting.reason() {
+            Some(reason) => health::waiting(reason),
+            None => health::of(self.state(), self.node().as_deref()),
+        }
     }
 
     /// Formats all metrics. Blocking.

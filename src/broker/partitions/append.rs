@@ -116,6 +116,7 @@ impl Partitions {
         marker: EndTxn,
         now: Millis,
     ) -> Result<Appended, AppendError> {
+        partition.replica().require_min_isr()?;
         self.append_with(partition, None, |log, epoch| log.append_marker(marker, epoch, now))
     }
 
@@ -146,6 +147,9 @@ impl Partitions {
         let placed = placed.inspect_err(|error| {
             if let AppendError::Log(log::AppendError::Storage(storage)) = error {
                 partition.append_failed(storage, offline);
+                if storage.is_no_room() {
+                    self.hand_over(partition);
+                }
             }
         })?;
         if partition.dir().is_full() {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use super::lost_replica::Loss;
 use super::{Partitions, Slot, TopicLogs, recovery_totals};
 use crate::base::{PartitionIndex, TopicId, TopicPartition, in_parallel, with_causes};
 use crate::broker::partition::Partition;
@@ -127,7 +128,7 @@ impl Partitions {
         let workers =
             std::thread::available_parallelism().map_or(1, usize::from).max(self.dirs.len());
         let opened = in_parallel(workers, &to_open, |(partial, at)| {
-            self.open_one(partial.topic, *at, partial.config.clone())
+            self.open_one(image, partial.topic, *at, partial.config.clone())
         });
         let mut opened = opened.into_iter();
         let mut changes = Vec::new();
@@ -176,8 +177,7 @@ impl Partitions {
 
     /// Tells the controller where a replica is, unless it knows.
     pub fn report_dir(&self, partition: &Partition, record: &PartitionRecord) {
-        let own = record.replicas.iter().position(|id| *id == self.replication.broker);
-        let known = own.and_then(|own| record.directories.get(own)).copied();
+        let known = self.own_dir(record);
         let dir = self.dir_ids[self.dir_index(&partition.dir())];
         // Before metadata.version 15, partitions have no directories.
         if known.is_some_and(|known| known != dir && !self.moves_to(partition, known)) {
@@ -221,7 +221,8 @@ impl Partitions {
                     Some(Slot::Online(partition.clone()))
                 }
                 Some(_) if self.disk_full.lock().contains_key(&(topic.id, at)) => None,
-                Some(_) if self.may_begin_anew(topic, at) => None,
+                Some(_) if is_here && self.may_begin_anew(topic, at) => None,
+                Some(_) if is_here && self.has_waited(image, topic, at) => None,
                 Some(slot) => Some(slot.clone()),
                 None if !is_here => Some(Slot::Remote),
                 None => None,
@@ -255,10 +256,19 @@ impl Partitions {
         (dir, due)
     }
 
-    fn open_one(&self, topic: &Topic, at: usize, config: Arc<TopicConfig>) -> Slot {
+    fn open_one(&self, image: &Image, topic: &Topic, at: usize, config: Arc<TopicConfig>) -> Slot {
         let partition =
             TopicPartition { topic: topic.name.clone(), partition: PartitionIndex::new(at as i32) };
         let record = &topic.partitions[at];
+        let anywhere;
+        let record = match self.loss(image, topic, at, &partition) {
+            Loss::None => record,
+            Loss::Waits => return Slot::Offline(None),
+            Loss::BeginsAnew => {
+                anywhere = PartitionRecord { directories: Vec::new(), ..record.clone() };
+                &anywhere
+            }
+        };
         self.move_damaged(topic, at);
         let is_old = self.found_folders.lock().contains_key(&partition);
         let retried_dir = self.disk_full.lock().remove(&(topic.id, at));
@@ -272,9 +282,10 @@ impl Partitions {
             }
         };
         let dir = &self.dirs[dir_at];
-        let opened = dir.open_log(&partition, topic.id, config);
+        let opened = dir.open_log(&partition, topic.id, config.clone());
         let is_full = matches!(&opened, Err(OpenError::Storage(error)) if error.is_no_room());
-        let is_damaged = matches!(&opened, Err(OpenError::Damaged { .. }));
+        let is_damaged =
+            matches!(&opened, Err(OpenError::Damaged { .. } | OpenError::Foreign { .. }));
         if is_full {
             self.disk_full.lock().insert((topic.id, at), dir_at);
         }
@@ -293,6 +304,11 @@ impl Partitions {
                 self.open_counts[dir_at].fetch_add(1, Ordering::Relaxed);
                 let partition = Partition::new(self.replication.broker, topic.id, log, dir.clone());
                 Slot::Online(Arc::new(partition.repaired_by(self.damaged_segments.clone())))
+            }
+            Err(error) if is_damaged && is_old && self.is_expendable(record) => {
+                tracing::warn!(%partition, error = with_causes(&error), "cannot open a partition");
+                self.damaged.lock().insert((topic.id, at), dir_at);
+                self.open_one(image, topic, at, config)
             }
             Err(error) => {
                 let error = with_causes(&error);
@@ -319,6 +335,7 @@ impl Partitions {
             for (at, slot) in topic.slots.iter().enumerate() {
                 self.disk_full.lock().remove(&(topic.id, at));
                 self.damaged.lock().remove(&(topic.id, at));
+                self.lost.lock().remove(&(topic.id, at));
                 match slot {
                     Slot::Online(partition) => {
                         let (dir, due) = self.retire(partition, now);

@@ -21,8 +21,7 @@ impl Partitions {
         record: &PartitionRecord,
     ) -> Result<usize, String> {
         let found = self.found_folders.lock().remove(partition).unwrap_or_default();
-        let own = record.replicas.iter().position(|id| *id == self.replication.broker);
-        let named = own.and_then(|own| record.directories.get(own)).copied();
+        let named = self.own_dir(record);
         let assigned = named.filter(|id| !is_reserved(*id));
         let assigned_at = assigned.and_then(|id| self.dir_ids.iter().position(|own| *own == id));
         // Two folders have the topic's id if a Kafka was killed at the end of a move.
@@ -84,7 +83,7 @@ impl Partitions {
         }
     }
 
-    fn move_stray(&self, dir: usize, partition: &TopicPartition) {
+    pub(super) fn move_stray(&self, dir: usize, partition: &TopicPartition) {
         match self.dirs[dir].rename_stray(partition) {
             Ok(path) => {
                 tracing::warn!(%partition, path = %path.display(), "renamed a partition folder that belongs to no topic; delete it if you do not need its records")
@@ -117,7 +116,7 @@ impl Partitions {
 pub(super) const LOST: TopicId = TopicId([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2]);
 
 /// Ids below 100 name no directory (Kafka's `DirectoryId`): unassigned, lost, migrating.
-fn is_reserved(id: TopicId) -> bool {
+pub(super) fn is_reserved(id: TopicId) -> bool {
     id.0[..15].iter().all(|byte| *byte == 0) && id.0[15] < 100
 }
 

@@ -1,7 +1,7 @@
 //! The high watermarks of replicated partitions, stored in Kafka's `replication-offset-checkpoint`.
 //! After a restart a replica knows from there which of its records are committed.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -19,6 +19,8 @@ use crate::os::Disk;
 pub struct HighWatermarks {
     /// As found at the start, until the partition is opened.
     found: Mutex<HashMap<TopicPartition, Offset>>,
+    /// The partitions that had records according to a checkpoint, and have no segment any more.
+    missing: Mutex<HashSet<TopicPartition>>,
 }
 
 impl HighWatermarks {
@@ -38,7 +40,25 @@ impl HighWatermarks {
                 }
             }
         }
-        HighWatermarks { found: Mutex::new(found) }
+        let with_records = found.iter().filter(|(_, offset)| **offset > Offset::ZERO);
+        let mut missing: HashSet<TopicPartition> =
+            with_records.map(|(partition, _)| partition.clone()).collect();
+        missing.extend(dirs.iter().flat_map(|dir| dir.expected_logs()));
+        for dir in dirs {
+            let renamed = dir.renamed_logs();
+            missing.retain(|it| !renamed.contains(it) && !dir.has_log(it).unwrap_or(true));
+        }
+        HighWatermarks { found: Mutex::new(found), missing: Mutex::new(missing) }
+    }
+
+    /// Whether each partition that had records still has a log.
+    pub fn has_all_logs(&self) -> bool {
+        self.missing.lock().is_empty()
+    }
+
+    /// Whether a partition that is opened now has lost its log.
+    pub(super) fn take_missing(&self, partition: &TopicPartition) -> bool {
+        self.missing.lock().remove(partition)
     }
 
     /// The stored high watermark of a partition that is opened now.

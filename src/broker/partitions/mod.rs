@@ -8,6 +8,7 @@ mod dir_assignment;
 mod folders;
 mod future_logs;
 mod high_watermarks;
+mod lost_replica;
 mod recovery_totals;
 mod replication;
 
@@ -85,6 +86,8 @@ pub struct Partitions {
     disk_full: Mutex<HashMap<(TopicId, usize), usize>>,
     /// Partitions whose log is damaged while other brokers are in sync, with their directories.
     damaged: Mutex<HashMap<(TopicId, usize), usize>>,
+    /// Partitions whose log is gone, and that wait for a leader to copy it from.
+    lost: Mutex<HashSet<(TopicId, usize)>>,
     /// Topics deleted since the last checkpoints were written.
     recently_deleted: Mutex<HashSet<TopicName>>,
     /// Keeps an older checkpoint from replacing a newer one.
@@ -137,6 +140,7 @@ impl Partitions {
             applied: Mutex::default(),
             disk_full: Mutex::default(),
             damaged: Mutex::default(),
+            lost: Mutex::default(),
             recently_deleted: Mutex::default(),
             checkpointing: Mutex::default(),
             recovery: Mutex::default(),

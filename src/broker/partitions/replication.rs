@@ -80,6 +80,8 @@ impl Replication {
         let (limits, eligible) = (self.limits(replica), self.eligible.load());
         if replica.advance(&limits, &|id| eligible.get(&id).copied()) {
             partition.high_watermark_rose(replica);
+        } else {
+            partition.isr_changed(replica);
         }
     }
 }

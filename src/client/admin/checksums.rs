@@ -8,9 +8,13 @@ use crate::base::{ErrorCode, TopicName, TopicPartition};
 use crate::record::split_fetched;
 use crate::wire::Records;
 use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
+use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 /// Last version of Fetch with topic names. Followers answer consumers from version 11 on.
 const BY_NAME: i16 = 12;
+/// The replica id with which any replica answers ListOffsets, and the timestamp for its end.
+const DEBUGGING: i32 = -2;
+const LATEST: i64 = -1;
 const BYTES: i32 = 4 << 20;
 /// The time for which a replica may wait for committed records.
 const MAX_WAIT_MS: i32 = 500;
@@ -32,6 +36,32 @@ pub struct ReplicaBatches {
 }
 
 impl Admin {
+    /// The end of the log of the replica on `broker`, also if the partition has no leader.
+    ///
+    /// # Errors
+    /// If the broker does not answer, or has no such replica.
+    pub async fn end_of_replica(
+        &self,
+        broker: i32,
+        topic: &TopicName,
+        partition: i32,
+    ) -> Result<i64, ClientError> {
+        let wanted = ListOffsetsPartition {
+            partition_index: partition,
+            timestamp: LATEST,
+            ..Default::default()
+        };
+        let (name, partitions) = (topic.as_str().into(), vec![wanted]);
+        let topics = vec![ListOffsetsTopic { name, partitions, ..Default::default() }];
+        let request = ListOffsetsRequest { replica_id: DEBUGGING, topics, ..Default::default() };
+        let connection = self.client.broker(broker, Purpose::General).await?;
+        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+        let code = found.map_or(ErrorCode::UnknownServerError.to_wire(), |it| it.error_code);
+        ClientError::check(code, None, || format!("{topic}[{partition}] on broker {broker}"))?;
+        Ok(found.map_or(0, |found| found.offset))
+    }
+
     /// Reads the batches of a partition from the replica on `broker`, beginning with the one that
     /// contains offset `from`. There are none at the high watermark.
     ///

@@ -18,6 +18,7 @@ use crate::wire::describe_quorum::{
     self as wire, DescribeQuorumRequest, PartitionData, ReplicaState, request,
 };
 use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
+use crate::wire::unregister_broker::UnregisterBrokerRequest;
 
 /// The topic of the metadata log.
 const METADATA_TOPIC: &str = "__cluster_metadata";
@@ -124,7 +125,7 @@ impl Admin {
         let code = |response: &<AddRaftVoterRequest as Request>::Response| {
             (response.error_code, response.error_message.clone())
         };
-        self.change_voters(&request, code).await
+        self.change_nodes(&request, code).await
     }
 
     /// Takes a controller's vote away. It goes on reading the metadata log as long as it runs.
@@ -141,12 +142,24 @@ impl Admin {
         let code = |response: &<RemoveRaftVoterRequest as Request>::Response| {
             (response.error_code, response.error_message.clone())
         };
-        self.change_voters(&request, code).await
+        self.change_nodes(&request, code).await
+    }
+
+    /// Removes the registration of a broker.
+    ///
+    /// # Errors
+    /// As [`Self::add_voter`].
+    pub async fn unregister_broker(&self, id: i32) -> Result<(), ClientError> {
+        let request = UnregisterBrokerRequest { broker_id: id, ..Default::default() };
+        let code = |response: &<UnregisterBrokerRequest as Request>::Response| {
+            (response.error_code, response.error_message.clone())
+        };
+        self.change_nodes(&request, code).await
     }
 
     /// Sends a change to a broker that passes it on to the active controller. Only refusals are
     /// retried: after a lost connection the change may have happened.
-    async fn change_voters<R: Request>(
+    async fn change_nodes<R: Request>(
         &self,
         request: &R,
         code: impl Fn(&R::Response) -> (i16, Option<ByteString>),

@@ -148,6 +148,12 @@ impl DirCheckpoints {
         point > Some(start) && !self.state.lock().deleted.contains(partition)
     }
 
+    /// All logs that are expected.
+    pub fn expected(&self) -> Vec<TopicPartition> {
+        let all = self.points.iter().flat_map(|points| points.keys());
+        all.filter(|partition| self.is_expected(partition)).cloned().collect()
+    }
+
     /// Whether the last checkpoints included all logs of this directory.
     pub fn is_complete(&self) -> bool {
         self.state.lock().complete

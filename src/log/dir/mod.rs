@@ -8,6 +8,7 @@ mod meta_properties;
 mod metrics;
 mod partition_folder;
 mod space_reserve;
+mod strays;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -21,7 +22,7 @@ use crate::log::checkpoint_file::PartitionOffsets;
 use crate::log::error::{LogDirError, OpenError, StorageError};
 use crate::log::file_cache::FileCache;
 use crate::log::file_names::{
-    CLEAN_SHUTDOWN, DELETE_DIR_SUFFIX, FSYNC_FAILED, LOCK, PARTITION_METADATA, STRAY_DIR_SUFFIX,
+    CLEAN_SHUTDOWN, DELETE_DIR_SUFFIX, FSYNC_FAILED, LOCK, PARTITION_METADATA,
 };
 use crate::log::recovery::{RecoveryReport, RecoveryStart};
 use crate::os::{FileSystem, FolderLock, LockError, OpenMode, Os};
@@ -400,12 +401,6 @@ impl LogDir {
             |partition: &&TopicPartition| self.rename_unsynced(partition, DELETE_DIR_SUFFIX);
         let renamed = partitions.iter().map(rename).collect();
         (renamed, self.sync_names())
-    }
-
-    /// Renames the folder of a partition that belongs to no topic, as Kafka does. The folder is
-    /// never deleted. Returns the new path.
-    pub fn rename_stray(&self, partition: &TopicPartition) -> Result<PathBuf, StorageError> {
-        self.rename(partition, STRAY_DIR_SUFFIX)
     }
 
     fn rename(&self, partition: &TopicPartition, suffix: &str) -> Result<PathBuf, StorageError> {

@@ -79,13 +79,20 @@ impl Member {
                 let content = std::mem::take(&mut self.download).freeze();
                 inputs.push_back(self.install(id, content)?);
             }
-            Effect::HighWatermark(end) => self.commit(end)?,
+            Effect::HighWatermark(end) => {
+                if self.raft.voters().latest().len() != 1 || self.raft.leader().is_none() {
+                    self.memory.commit(end.min(self.raft.log().flushed()));
+                }
+                self.commit(end)?;
+            }
+            Effect::Rejoined => {
+                self.memory.set_rejoining(false)?;
+                tracing::info!("copied the cluster's metadata from the active controller");
+            }
             Effect::RoleChanged(status) => self.change_role(status),
             Effect::Halt { committed, common } => {
-                let detail = format!(
-                    "the quorum has lost records: this node knows those before {committed} as committed, but shares only those before {common} with the leader"
-                );
-                return Err(self.log.damaged(detail));
+                let path = self.log.folder().into();
+                return Err(StartError::Forgotten { path, committed, common });
             }
         }
         Ok(())

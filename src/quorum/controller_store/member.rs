@@ -10,11 +10,13 @@ use tokio::sync::{oneshot, watch};
 
 use super::decisions::Decisions;
 use super::peers::Peers;
-use super::{Decided, Message, QuorumSettings, quorum_view};
+use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
 use crate::base::{LeaderEpoch, Offset, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
 use crate::os::Os;
+use crate::quorum::load::Loaded;
+use crate::quorum::memory::{Memory, is_rejoining};
 use crate::quorum::metadata_log::MetadataLog;
 use crate::quorum::observer::end_process;
 use crate::quorum::published::Published;
@@ -32,6 +34,7 @@ pub struct Member {
     pub(super) started: Instant,
     pub(super) raft: Raft,
     pub(super) log: MetadataLog,
+    pub(super) memory: Memory,
     /// The committed image, with the log up to `applied`.
     pub(super) image: Image,
     pub(super) applied: Offset,
@@ -70,14 +73,31 @@ impl Member {
             mpsc::Sender<Message>,
         ),
     ) -> Result<Member, StartError> {
+        let mut memory = Memory::read(os.disk.clone(), dir.folder())?;
+        if settings.arrival == Arrival::Rejoins {
+            memory.set_rejoining(true)?;
+        }
+        let is_rejoining = is_rejoining(&*os.disk, dir.folder());
         let mut log = MetadataLog::open(os, dir, settings.snapshot_bytes)?;
-        let configured = settings.configured_voters(log.is_new()?);
-        let loaded = log.load(dir, settings.node.get(), configured)?;
-        let own = own_voter(&settings, &loaded.voters).ok_or_else(|| StartError::Voters {
-            path: log.folder().into(),
-            voters: loaded.voters.latest().iter().map(|voter| voter.id).collect(),
+        let configured = settings.fixed_voters(None).unwrap_or_default();
+        let mut loaded = log.load(dir, settings.node.get(), configured)?;
+        // A part of the log may name the voters of long ago.
+        if !is_rejoining {
+            fit_voters(&log, &mut loaded, &settings)?;
+        }
+        let own = own_voter(&settings, &loaded.voters, is_rejoining).ok_or_else(|| {
+            StartError::Voters {
+                path: log.folder().into(),
+                voters: loaded.voters.latest().iter().map(|voter| voter.id).collect(),
+            }
         })?;
-        let stored = Stored { election: log.election()?, log: loaded.log, voters: loaded.voters };
+        let stored = Stored {
+            election: log.election()?,
+            log: loaded.log,
+            voters: loaded.voters,
+            committed: memory.committed(),
+            is_rejoining,
+        };
         let seed = os.random_id().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
         let peers = Peers::new(inbox, settings.connection.clone(), settings.dialect());
         let mut member = Member {
@@ -85,6 +105,7 @@ impl Member {
             started: Instant::now(),
             raft: Raft::new(settings.raft(own), stored, seed, 0),
             log,
+            memory,
             image: loaded.image,
             applied: loaded.applied,
             decisions: None,
@@ -223,12 +244,50 @@ pub(super) fn failed(error: &StartError) -> SubmitError {
     SubmitError::Failed(error.to_string().into())
 }
 
+/// Compares the configured voters with those that the directory knows.
+fn fit_voters(
+    log: &MetadataLog,
+    loaded: &mut Loaded,
+    settings: &QuorumSettings,
+) -> Result<(), StartError> {
+    let named: Vec<i32> = settings.config.voters.iter().map(|(id, ..)| *id).collect();
+    if loaded.voters.kraft_version() > 0 {
+        let known = loaded.voters.latest();
+        if named.iter().any(|id| known.find(*id).is_none()) {
+            let known: Vec<i32> = known.iter().map(|voter| voter.id).collect();
+            tracing::warn!(
+                "controller.quorum.voters names {named:?}, but the voters are {known:?}: `klog cluster quorum add NODE` adds one"
+            );
+        }
+        return Ok(());
+    }
+    let is_written = loaded.log.end() > Offset::ZERO;
+    let known = loaded.last_voters.clone();
+    let known = known.or_else(|| log.voters_of_last_election().filter(|_| is_written));
+    let voters = settings.fixed_voters(known.as_deref()).ok_or_else(|| {
+        let (path, known) = (log.folder().into(), known.unwrap_or_default());
+        match settings.serves_others() {
+            true => {
+                let cluster_id = settings.cluster_id.clone();
+                StartError::OtherVoters { path, cluster_id, known, named }
+            }
+            false => StartError::Voters { path, voters: known },
+        }
+    })?;
+    loaded.voters.configure(voters);
+    Ok(())
+}
+
 /// This node's entry among the voters. `None` for a node without a listener for controllers whose
 /// quorum has other voters.
-fn own_voter(settings: &QuorumSettings, voters: &VoterHistory) -> Option<Voter> {
+fn own_voter(
+    settings: &QuorumSettings,
+    voters: &VoterHistory,
+    is_rejoining: bool,
+) -> Option<Voter> {
     let own = settings.own_voter();
     let known = voters.latest().find(own.id);
-    let is_only_one = known.is_some() && voters.latest().len() == 1;
+    let is_only_one = known.is_some() && voters.latest().len() == 1 && !is_rejoining;
     match known.filter(|_| is_only_one) {
         // Without listeners, the entry stays as Kafka wrote it.
         Some(known) if !settings.serves_others() => Some(known.clone()),

@@ -21,7 +21,7 @@ use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 
 pub use quorum_view::{QuorumView, ReplicaView};
-pub use settings::QuorumSettings;
+pub use settings::{Arrival, QuorumSettings};
 
 use super::observer::{ControllerLink, submit};
 use super::published::Published;

@@ -13,6 +13,10 @@ pub struct QuorumView {
     pub observers: Vec<ReplicaView>,
     /// The listeners of the voters.
     pub nodes: Vec<(i32, Endpoints)>,
+    /// Whether this node has no record of the metadata log, and knows of none.
+    pub is_empty: bool,
+    /// Whether this node still has to copy the log before it votes.
+    pub is_rejoining: bool,
 }
 
 /// A replica of the metadata log. Only the leader knows more than its key; -1 stands for unknown
@@ -50,6 +54,8 @@ pub fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
     QuorumView {
         leader: status.leader.unwrap_or(-1),
         epoch: status.epoch.get(),
+        is_empty: raft.log().end() == Offset::ZERO && !raft.is_rejoining(),
+        is_rejoining: raft.is_rejoining(),
         high_watermark: raft.high_watermark().get(),
         voters: voters.iter().map(voter).collect(),
         observers: replicas.iter().filter(|it| !voters.contains(&it.key)).map(seen).collect(),

@@ -1,5 +1,7 @@
 //! This node's place in the quorum.
 
+use std::collections::BTreeSet;
+
 use crate::base::{BrokerId, TopicId};
 use crate::config::QuorumConfig;
 use crate::net::ConnectionSettings;
@@ -11,6 +13,18 @@ use crate::record::control::Voter;
 const UNREACHABLE_WAIT_MS: i64 = 50;
 const FETCH_MAX_WAIT_MS: i64 = 500;
 const FETCH_MAX_BYTES: i32 = 1 << 20;
+
+/// How a controller comes to its quorum.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Arrival {
+    /// With a metadata log, or with a directory that was formatted for this quorum.
+    #[default]
+    Returns,
+    /// The node begins a new cluster, alone or with the fixed voters.
+    Founds,
+    /// With an empty log, and the quorum has records.
+    Rejoins,
+}
 
 #[derive(Clone, Debug)]
 pub struct QuorumSettings {
@@ -29,6 +43,7 @@ pub struct QuorumSettings {
     pub connection: ConnectionSettings,
     /// `min.insync.replicas`.
     pub min_isr: i32,
+    pub arrival: Arrival,
 }
 
 impl QuorumSettings {
@@ -44,6 +59,7 @@ impl QuorumSettings {
             snapshot_bytes,
             connection: ConnectionSettings::default(),
             min_isr: 1,
+            arrival: Arrival::Returns,
         }
     }
 
@@ -70,9 +86,13 @@ impl QuorumSettings {
         }
     }
 
-    /// The voters until the log names some: the configured ones. A node that has written its log
-    /// without other controllers, or begins one, is the only voter.
-    pub fn configured_voters(&self, is_new: bool) -> Vec<Voter> {
+    /// The voters until the log names some. `known` are those that the directory remembers: the
+    /// configuration may give them other addresses, but not name other nodes.
+    ///
+    /// Returns `None` if the configuration contradicts the directory.
+    pub fn fixed_voters(&self, known: Option<&[i32]>) -> Option<Vec<Voter>> {
+        let (own, named) = (self.node.get(), &self.config.voters);
+        let is_alone = self.others.is_empty() || self.arrival == Arrival::Founds;
         let voter = |(id, host, port): &(i32, String, u16)| match *id == self.node.get() {
             true => self.own_voter(),
             false => Voter {
@@ -82,9 +102,18 @@ impl QuorumSettings {
                 kraft_versions: KRAFT_VERSIONS,
             },
         };
-        match self.config.voters.is_empty() && (self.others.is_empty() || !is_new) {
-            true => vec![self.own_voter()],
-            false => self.config.voters.iter().map(voter).collect(),
+        if !named.is_empty() {
+            let ids: BTreeSet<i32> = named.iter().map(|(id, ..)| *id).collect();
+            let is_same =
+                |known: &[i32]| known.is_empty() || ids == known.iter().copied().collect();
+            return known.is_none_or(is_same).then(|| named.iter().map(voter).collect());
+        }
+        match known {
+            None if is_alone => Some(vec![self.own_voter()]),
+            Some([only]) if *only == own => Some(vec![self.own_voter()]),
+            // An observer asks the other controllers for the leader.
+            None => Some(Vec::new()),
+            Some(known) => (!known.contains(&own) && !is_alone).then(Vec::new),
         }
     }
 
@@ -96,6 +125,7 @@ impl QuorumSettings {
             listener: self.listener(),
             bootstrap_servers: self.others.iter().map(address).collect(),
             auto_join: self.config.auto_join,
+            joins_in_pairs: self.config.joins_in_pairs,
             election_timeout_ms: self.config.election_ms.max(1),
             election_backoff_max_ms: self.config.election_backoff_ms,
             fetch_timeout_ms: self.config.fetch_ms,
@@ -105,5 +135,34 @@ impl QuorumSettings {
             fetch_max_wait_ms: FETCH_MAX_WAIT_MS,
             fetch_max_bytes: FETCH_MAX_BYTES,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The voters of node 1, whose file names `voters` and the addresses of `others` controllers.
+    fn voters(voters: &[i32], others: usize, known: Option<&[i32]>) -> Option<Vec<i32>> {
+        let mut settings = QuorumSettings::alone(BrokerId::new(1), TopicId::ZERO, 0);
+        settings.config.voters = voters.iter().map(|id| (*id, "host".into(), 1)).collect();
+        settings.others = vec![("host".into(), 1); others];
+        Some(settings.fixed_voters(known)?.iter().map(|voter| voter.id).collect())
+    }
+
+    #[test]
+    fn file_cannot_name_other_voters_than_the_directory() {
+        assert_eq!(voters(&[1, 2, 3], 2, Some(&[3, 1, 2])), Some(vec![1, 2, 3]));
+        assert_eq!(voters(&[1, 2, 3], 2, Some(&[1])), None, "a single node grows");
+        assert_eq!(voters(&[1], 0, Some(&[1, 2, 3])), None);
+    }
+
+    #[test]
+    fn node_is_its_own_quorum_only_if_it_never_had_another() {
+        assert_eq!(voters(&[], 0, None), Some(vec![1]));
+        assert_eq!(voters(&[], 2, Some(&[1])), Some(vec![1]));
+        assert_eq!(voters(&[], 2, Some(&[1, 2, 3])), None, "the line with the voters is gone");
+        assert_eq!(voters(&[], 2, Some(&[2, 3, 4])), Some(vec![]), "an observer");
+        assert_eq!(voters(&[], 0, Some(&[2, 3, 4])), None);
     }
 }

@@ -13,6 +13,10 @@ use crate::wire::end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuoru
 use crate::wire::vote::{self, VoteRequest, VoteResponse};
 
 impl QuorumApi for VoteRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<VoteRequest> {
         let Request::Vote(vote) = request else { return None };
         let partition = vote::request::PartitionData {
@@ -81,6 +85,10 @@ impl QuorumApi for VoteRequest {
 }
 
 impl QuorumApi for BeginQuorumEpochRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
         let Request::BeginQuorumEpoch { leader, epoch, endpoints, voter } = request else {
             return None;
@@ -143,6 +151,10 @@ impl QuorumApi for BeginQuorumEpochRequest {
 }
 
 impl QuorumApi for EndQuorumEpochRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
         let Request::EndQuorumEpoch { leader, epoch, endpoints, preferred } = request else {
             return None;

@@ -5,6 +5,7 @@ use super::{Dialect, QuorumApi, leader_id, listeners};
 use crate::base::LeaderEpoch;
 use crate::raft::{Body, ReplicaKey, Request, Response};
 use crate::record::control::Voter;
+use crate::wire::UnknownTags;
 use crate::wire::add_raft_voter::{self as add, AddRaftVoterRequest, AddRaftVoterResponse};
 use crate::wire::remove_raft_voter::{RemoveRaftVoterRequest, RemoveRaftVoterResponse};
 use crate::wire::update_raft_voter::{
@@ -12,8 +13,14 @@ use crate::wire::update_raft_voter::{
 };
 
 impl QuorumApi for AddRaftVoterRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
-        let Request::AddVoter { voter, ack_when_committed } = request else { return None };
+        let Request::AddVoter { voter, ack_when_committed, in_pairs } = request else {
+            return None;
+        };
         Some(AddRaftVoterRequest {
             cluster_id: Some(dialect.cluster_id.clone()),
             timeout_ms: 2000,
@@ -21,7 +28,7 @@ impl QuorumApi for AddRaftVoterRequest {
             voter_directory_id: voter.directory_id,
             listeners: listeners!(voter.endpoints => add::Listener),
             ack_when_committed: *ack_when_committed,
-            ..Default::default()
+            unknown_tags: UnknownTags::klog_flag(*in_pairs),
         })
     }
 
@@ -35,7 +42,8 @@ impl QuorumApi for AddRaftVoterRequest {
         };
         let is_valid = voter.id >= 0 && dialect.accepts(self.cluster_id.as_ref());
         let ack_when_committed = self.ack_when_committed;
-        is_valid.then_some(Request::AddVoter { voter, ack_when_committed })
+        let in_pairs = self.unknown_tags.klog().is_some();
+        is_valid.then_some(Request::AddVoter { voter, ack_when_committed, in_pairs })
     }
 
     fn encode_quorum_response(response: Response, _: &Dialect) -> AddRaftVoterResponse {
@@ -49,6 +57,10 @@ impl QuorumApi for AddRaftVoterRequest {
 }
 
 impl QuorumApi for RemoveRaftVoterRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
         let Request::RemoveVoter(voter) = request else { return None };
         Some(RemoveRaftVoterRequest {
@@ -76,6 +88,10 @@ impl QuorumApi for RemoveRaftVoterRequest {
 }
 
 impl QuorumApi for UpdateRaftVoterRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
         let Request::UpdateVoter { epoch, voter } = request else { return None };
         Some(UpdateRaftVoterRequest {

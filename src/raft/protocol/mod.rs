@@ -28,6 +28,9 @@ pub struct Dialect {
 /// An API of the quorum. `None` stands for a message that no correct node sends: its connection is
 /// closed.
 pub trait QuorumApi: wire::Request {
+    /// The cluster of the sender, if the request names it.
+    fn cluster_id(&self) -> Option<&str>;
+
     /// `None` if the request belongs to another API.
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self>;
 

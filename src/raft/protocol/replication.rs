@@ -18,6 +18,10 @@ fn log_end(epoch: i32, offset: i64) -> Option<LogEnd> {
 }
 
 impl QuorumApi for FetchRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<FetchRequest> {
         let Request::Fetch(fetch) = request else { return None };
         let partition = FetchPartition {
@@ -122,6 +126,10 @@ impl QuorumApi for FetchRequest {
 }
 
 impl QuorumApi for FetchSnapshotRequest {
+    fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
         let Request::FetchSnapshot(fetch) = request else { return None };
         let partition = snapshot::request::PartitionSnapshot {

@@ -109,7 +109,7 @@ fn administrators_change_voters_with_kafkas_requests() {
         endpoints: endpoints(),
         kraft_versions: (0, 0),
     };
-    let add = Request::AddVoter { voter, ack_when_committed: false };
+    let add = Request::AddVoter { voter, ack_when_committed: false, in_pairs: true };
     let encoded = AddRaftVoterRequest::encode_quorum_request(&add, &dialect()).unwrap();
     assert_eq!(encoded.decode_quorum_request(&dialect()), Some(add));
     let remove = Request::RemoveVoter(replica(4));

@@ -33,6 +33,9 @@ pub struct Disk {
     pub snapshots: Vec<Snapshot>,
     pub start: Offset,
     pub log: Log,
+    /// As in [`Stored`].
+    pub committed: Offset,
+    pub is_rejoining: bool,
     /// The log as of the last sync.
     synced: Log,
 }
@@ -113,6 +116,7 @@ impl Disk {
         }
         self.snapshots.iter().for_each(|snapshot| log.add_snapshot(snapshot.id));
         log.set_flushed();
-        Stored { election: self.election(), log, voters }
+        let (committed, is_rejoining) = (self.committed, self.is_rejoining);
+        Stored { election: self.election(), log, voters, committed, is_rejoining }
     }
 }

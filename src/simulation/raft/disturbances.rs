@@ -6,7 +6,11 @@ use crate::simulation::Quality;
 
 use super::context::Event;
 use super::node::Node;
+use super::settings::Sabotage;
 use super::world::{FAULTY_MS, World};
+
+/// Longer than pauses, late messages and the timeouts of a run together.
+const EMPTY_VOTER_WAIT_MS: i64 = 1200;
 
 impl World {
     pub(super) fn disturb(&mut self) {
@@ -68,7 +72,11 @@ impl World {
                     }
                     Request::RemoveVoter(ReplicaKey { id, directory: *directory_id })
                 }
-                None => Request::AddVoter { voter: new.clone(), ack_when_committed: true },
+                None => Request::AddVoter {
+                    voter: new.clone(),
+                    ack_when_committed: true,
+                    in_pairs: false,
+                },
             };
             self.shared.count("voter changes");
             node.step(Input::Request { caller: Caller(0), request }, &mut self.shared);
@@ -84,13 +92,19 @@ impl World {
                     && voters.latest_offset() < Some(process.raft.high_watermark())
             })
         };
-        if self.shared.settings.kraft_version > 0
+        // A fixed voter with an empty disk waits until all that it took part in is over.
+        let is_fixed = self.shared.settings.kraft_version == 0;
+        let waits = is_fixed && !self.shared.has(Sabotage::TrustEmptyDisks);
+        let wait_ms = if waits { EMPTY_VOTER_WAIT_MS } else { 20 };
+        let starts_at = self.shared.simulation.now_ms() + wait_ms;
+        if starts_at < FAULTY_MS
             && !self.shared.counts.has("new disks")
-            && self.nodes.iter().all(is_safe)
+            && (is_fixed || self.nodes.iter().all(is_safe))
         {
             let node = &mut self.nodes[id as usize - 1];
             node.replace_disk(&mut self.shared);
-            self.after(20, Event::Start(id));
+            node.down_until = starts_at;
+            self.after(wait_ms, Event::Start(id));
         }
     }
 

@@ -53,6 +53,8 @@ pub struct Node {
     disk_number: u8,
     pub process: Option<Process>,
     pub paused_until: i64,
+    /// The node does not start before.
+    pub down_until: i64,
     /// The newest epoch that this node has saved.
     pub epoch: LeaderEpoch,
 }
@@ -60,7 +62,15 @@ pub struct Node {
 impl Node {
     pub fn new(id: NodeId) -> Node {
         let epoch = LeaderEpoch::ZERO;
-        Node { id, disk: Disk::default(), disk_number: 1, process: None, paused_until: 0, epoch }
+        Node {
+            id,
+            disk: Disk::default(),
+            disk_number: 1,
+            process: None,
+            paused_until: 0,
+            down_until: 0,
+            epoch,
+        }
     }
 
     pub fn voter(&self) -> Voter {
@@ -71,9 +81,14 @@ impl Node {
     pub fn replace_disk(&mut self, shared: &mut Shared) {
         self.stop(true, shared);
         self.disk = Disk::default();
+        self.disk.is_rejoining = !shared.has(Sabotage::TrustEmptyDisks);
         self.disk_number += 1;
         self.epoch = LeaderEpoch::ZERO;
         shared.count("new disks");
+    }
+
+    pub fn has_new_disk(&self) -> bool {
+        self.disk_number > 1
     }
 
     /// The control records with which the disk was formatted.
@@ -83,7 +98,7 @@ impl Node {
     }
 
     pub fn start(&mut self, shared: &mut Shared) {
-        if self.process.is_some() {
+        if self.process.is_some() || shared.simulation.now_ms() < self.down_until {
             return;
         }
         let stored = self.disk.open(self.formatted(shared), shared.configured.clone());
@@ -97,6 +112,7 @@ impl Node {
             listener: LISTENER.to_owned(),
             bootstrap_servers: vec![address(host, 1), address(host, 2)],
             auto_join: shared.settings.auto_join,
+            joins_in_pairs: shared.settings.nodes == 5,
             election_timeout_ms: timeout_ms,
             election_backoff_max_ms: timeout_ms,
             fetch_timeout_ms: 2 * timeout_ms,
@@ -300,7 +316,12 @@ impl Node {
                 process.flushing.clear();
                 inputs.push_back(self.install_snapshot(id, shared));
             }
-            Effect::HighWatermark(end) => self.check_committed(end, shared),
+            Effect::HighWatermark(end) => {
+                let flushed = process.raft.log().flushed();
+                self.disk.committed = self.disk.committed.max(end.min(flushed));
+                self.check_committed(end, shared);
+            }
+            Effect::Rejoined => self.disk.is_rejoining = false,
             Effect::RoleChanged(status) => {
                 shared.count(match status.role {
                     "leader" => "elections",

@@ -28,6 +28,8 @@ pub enum Sabotage {
     CommitAlone,
     /// Voters remain in office after the truncation of their record.
     KeepRemovedVoters,
+    /// A voter with an empty disk votes at once.
+    TrustEmptyDisks,
     /// The network does not heal.
     StayBroken,
 }

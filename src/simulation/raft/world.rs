@@ -167,7 +167,7 @@ impl World {
     /// A disk that was replaced had the records that its node confirmed.
     fn has_durably(&self, voter: &Voter, batch: &Rc<Batch>) -> bool {
         let node = &self.nodes[voter.id as usize - 1];
-        let was_replaced = !voter.directory_id.is_zero() && *voter != node.voter();
+        let was_replaced = node.has_new_disk() && *voter != node.voter();
         was_replaced || node.disk.has_durably(batch)
     }
 

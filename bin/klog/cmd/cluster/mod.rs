@@ -1,17 +1,25 @@
 //! `klog cluster`
 
 mod configs;
+mod disks;
+mod elect;
 mod features;
 mod moves;
 mod placement;
 mod quorum;
+mod recover;
 mod scrub;
 mod status;
 
+use std::time::Duration;
+
 use clap::Subcommand;
+
+pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
 use crate::logging::LogArgs;
+use crate::values;
 
 /// Show the state of the cluster; change its nodes and settings
 ///
@@ -26,6 +34,9 @@ use crate::logging::LogArgs;
 pub struct Args {
     #[command(subcommand)]
     command: Option<Command>,
+    /// Wait until nothing is wrong, for example between two restarts [default: 10m]
+    #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "10m", value_parser = values::duration)]
+    wait: Option<Duration>,
     #[command(flatten)]
     common: Common,
 }
@@ -37,6 +48,11 @@ enum Command {
     Quorum(quorum::Args),
     Move(moves::MoveArgs),
     Drain(moves::DrainArgs),
+    Rebalance(moves::RebalanceArgs),
+    Remove(moves::RemoveArgs),
+    Elect(elect::Args),
+    Recover(recover::Args),
+    Disks(disks::Args),
     Scrub(scrub::Args),
 }
 
@@ -46,12 +62,17 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     match args.command {
-        None => status::run(&args.common).await,
+        None => status::run(&args.common, args.wait).await,
         Some(Command::Configs(args)) => configs::run(args).await,
         Some(Command::Features(args)) => features::run(args).await,
         Some(Command::Quorum(args)) => quorum::run(args).await,
         Some(Command::Move(args)) => moves::move_topic(args, log).await,
         Some(Command::Drain(args)) => moves::drain(args, log).await,
+        Some(Command::Rebalance(args)) => moves::rebalance(args, log).await,
+        Some(Command::Remove(args)) => moves::remove(args, log).await,
+        Some(Command::Elect(args)) => elect::run(args).await,
+        Some(Command::Recover(args)) => recover::run(args).await,
+        Some(Command::Disks(args)) => disks::run(args).await,
         Some(Command::Scrub(args)) => scrub::run(args).await,
     }
 }

@@ -129,10 +129,18 @@ async fn scrub(
     let offline = partition.offline.iter().filter(|id| **id != leader);
     found.extend(offline.map(|id| finding(*id, 0, "the replica is offline".to_owned())));
 
-    let wanted = [(topic.clone(), number, OffsetSpec::Earliest)];
-    let listed = admin.list_offsets(&wanted, Isolation::ReadUncommitted).await.map_err(explain)?;
-    let start = listed.into_iter().next().map(|(_, at)| at.map_err(explain)).transpose()?;
-    let mut from = start.and_then(|at| at.offset).unwrap_or(0);
+    let offset = async |spec| {
+        let wanted = [(topic.clone(), number, spec)];
+        let listed =
+            admin.list_offsets(&wanted, Isolation::ReadUncommitted).await.map_err(explain)?;
+        let found = listed.into_iter().next().map(|(_, at)| at.map_err(explain)).transpose()?;
+        anyhow::Ok(found.and_then(|at| at.offset))
+    };
+    let mut from = offset(OffsetSpec::Earliest).await?.unwrap_or(0);
+    // A read at the end would wait for records.
+    if offset(OffsetSpec::Latest).await? == Some(from) {
+        return Ok(found);
+    }
     let mut end = None;
     loop {
         let read = match admin.batches_of_replica(leader, topic, number, from).await {

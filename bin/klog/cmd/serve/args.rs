@@ -15,6 +15,7 @@ use crate::values;
   klog serve
   klog serve --config klog.yaml --set log.retention.hours=24 --check
   klog serve --cluster 3
+  klog serve --peers node1,node2,node3 --set klog.allow.anonymous.listeners=true
   klog serve --config klog.yaml --join node1:9092 --command-config admin.properties")]
 pub struct Args {
     /// Read the configuration from klog.yaml or server.properties
@@ -24,6 +25,13 @@ pub struct Args {
     /// of them with their lines.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
+
+    /// Read KAFKA_* variables, as the apache/kafka image does
+    ///
+    /// KAFKA_NUM_PARTITIONS sets num.partitions; two underscores stand for one, and three for a dash.
+    /// The variables override the file, and the command line overrides them.
+    #[arg(long)]
+    pub from_env: bool,
 
     /// Listen on this address; port 0 selects a free port [default: 127.0.0.1:9092]
     #[arg(long, value_name = "HOST:PORT", value_parser = values::server)]
@@ -51,7 +59,7 @@ pub struct Args {
         long,
         value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=100),
-        conflicts_with_all = ["listen", "advertise", "node_id", "join", "controller_listen", "check", "print_config"]
+        conflicts_with_all = ["listen", "advertise", "node_id", "join", "peers", "controller_listen", "check", "print_config"]
     )]
     pub cluster: Option<u16>,
 
@@ -59,10 +67,26 @@ pub struct Args {
     #[arg(long, value_name = "PORT", requires = "cluster")]
     pub base_port: Option<u16>,
 
+    /// Be one of these nodes of a cluster; the same command on each [default port: 9092]
+    ///
+    /// The node finds itself in the list by --advertise, --listen, its host name or its addresses, and
+    /// takes its id from its place. The listed nodes are the controllers, and reach each other on a port
+    /// that is 1000 higher. A node that is not listed joins as a broker. With three or more peers, topics
+    /// get three replicas, of which two must have a record. The same command also starts a node that has
+    /// lost its disk.
+    #[arg(
+        long,
+        value_name = "HOST[:PORT],…",
+        value_delimiter = ',',
+        value_parser = super::peers::peer,
+        conflicts_with_all = ["join", "controller_listen"]
+    )]
+    pub peers: Vec<String>,
+
     /// Join the cluster of the node at this address
     ///
-    /// The node takes a free node id and the id of the cluster, and becomes a controller beside the
-    /// others. The node at HOST:PORT needs a listener for other nodes, see --controller-listen. With
+    /// The node takes a free node id and the id of the cluster. It becomes a voter among the controllers
+    /// once their number stays odd: a second node observes until a third is there. The node at HOST:PORT needs a listener for other nodes, see --controller-listen. With
     /// --config, the file has the listeners of this node, and the security between the nodes.
     #[arg(long, value_name = "HOST:PORT", value_parser = values::server)]
     pub join: Option<String>,
@@ -106,4 +130,11 @@ pub struct Args {
     /// Print every key with its value and the source of the value, and exit
     #[arg(long)]
     pub print_config: bool,
+}
+
+impl Args {
+    /// Whether the command must change nothing, and wait for nobody.
+    pub fn only_checks(&self) -> bool {
+        self.check || self.print_config
+    }
 }

@@ -2,29 +2,28 @@
 
 mod args;
 mod cluster;
+mod environment;
+mod hints;
 mod neighbours;
+mod peers;
 mod ready;
 mod settings;
 mod takeover;
 
 use std::collections::BTreeSet;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::base::{TopicName, quoted, utc_time};
+use klog::base::{TopicName, utc_time};
 use klog::broker::{
-    Broker, Loggers, StartError, adopt_id, check_metrics_token, load_certificates, sasl_listeners,
+    Broker, Loggers, adopt_id, check_metrics_token, load_certificates, sasl_listeners,
 };
 use klog::config::BrokerConfig;
-use klog::log::file_names::META_PROPERTIES;
-use klog::log::{LogDirError, partition_of};
-use klog::net::BindError;
+use klog::log::partition_of;
 use klog::os::Os;
-use klog::quorum::StartError as MetadataError;
 use tokio::io::AsyncReadExt as _;
 
-use crate::exit::{Ended, advise};
+use crate::exit::Ended;
 use crate::logging::{self, LogArgs};
 use crate::output::{Stdout, count};
 use crate::signals::Signals;
@@ -39,9 +38,26 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     if let Some(nodes) = args.cluster {
         return runtime.block_on(cluster::run(&args, log, nodes));
     }
-    let of_cluster = runtime.block_on(neighbours::settings(&args))?;
-    let mut loaded = settings::load(&args, of_cluster)?;
+    environment::warn_if_ignored(&args);
+    let mut neighbours = runtime.block_on(neighbours::find(&args))?;
+    let served = run_node(&args, std::mem::take(&mut neighbours.settings), loggers, &runtime);
+    if served.is_err() {
+        runtime.block_on(neighbours.leave());
+    }
+    served
+}
+
+fn run_node(
+    args: &Args,
+    of_cluster: neighbours::Settings,
+    loggers: Loggers,
+    runtime: &tokio::runtime::Runtime,
+) -> anyhow::Result<()> {
+    let mut loaded = settings::load(args, of_cluster)?;
     adopt_id(&mut loaded.config, &Os::real());
+    if neighbours::has_any(args) {
+        (loaded.config.quorum.auto_join, loaded.config.quorum.joins_in_pairs) = (true, true);
+    }
     if args.print_config {
         return settings::print(&loaded.config);
     }
@@ -59,7 +75,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         let old = runtime.block_on(takeover::describe(&loaded.config))?;
         return confirm(args.config.as_deref(), &loaded.config, &(issuers + &old));
     }
-    neighbours::require_listener(&args, &loaded.config)?;
+    neighbours::require_listener(args, &loaded.config)?;
     loaded.config.log_dirs.iter().try_for_each(|dir| cluster::refuse_cluster(dir))?;
     runtime.block_on(serve(loaded.config, loggers, args.supervised))
 }
@@ -143,7 +159,7 @@ async fn serve(
     tokio::pin!(cluster_stops);
     let broker = tokio::select! {
         started = Broker::start(config, Os::real(), loggers) => {
-            started.map_err(|error| explain(error, &metadata))?
+            started.map_err(|error| hints::explain(error, &metadata))?
         }
         // The controllers may not be there for hours.
         signal = signals.wait(), if joins_cluster => {
@@ -200,61 +216,6 @@ fn topics_in(dirs: &[PathBuf]) -> usize {
     let partitions = entries.filter_map(|entry| partition_of(entry.file_name().to_str()?));
     let topics = partitions.map(|partition| partition.topic);
     topics.filter(|topic| !topic.starts_with("__")).collect::<BTreeSet<TopicName>>().len()
-}
-
-fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
-    let is_taken = |error: &BindError| error.source.kind() == ErrorKind::AddrInUse;
-    let verify = |at: &Path| {
-        format!("`klog dump-segment --verify {}` shows the damage and how to repair it", quoted(at))
-    };
-    let hint = match &error {
-        StartError::Bind(error) if is_taken(error) => {
-            Some("--listen 127.0.0.1:0 selects a free port".into())
-        }
-        StartError::Metrics(error) if is_taken(error) => {
-            Some("--set klog.metrics.listener=127.0.0.1:0 selects a free port".into())
-        }
-        StartError::Bind(_) | StartError::Metrics(_) | StartError::MetricsToken(_) | StartError::Sasl(_) => None,
-        StartError::Dir(LogDirError::Properties { file, .. }) => file.parent().map(verify),
-        StartError::Dir(LogDirError::Twice { .. } | LogDirError::SameId { .. }) => {
-            Some("name each directory once in log.dirs and metadata.log.dir".into())
-        }
-        StartError::Dir(LogDirError::ZooKeeper { .. }) => Some(
-            "start klog with that Kafka's own file, --config server.properties: zookeeper.connect in it says where the \
-             metadata is. --data-dir selects another directory for klog"
-                .into(),
-        ),
-        StartError::Dir(_) => Some("--data-dir selects another directory".into()),
-        StartError::Foreign { node_id, wanted_node, .. } if node_id == wanted_node => {
-            Some("all directories in log.dirs must belong to the same node and cluster".into())
-        }
-        StartError::Foreign { .. } => Some(
-            "set the id of this node with --node-id, or select its own directories with --data-dir or log.dirs"
-                .into(),
-        ),
-        StartError::Unnamed { folder, properties, .. } => Some(format!(
-            "restore the file from a copy; without a copy, write a new one: printf '%s\\n' {} > {}",
-            properties.lines().iter().map(quoted).collect::<Vec<_>>().join(" "),
-            quoted(folder.join(META_PROPERTIES))
-        )),
-        StartError::NoMetadata { .. } => Some(
-            "restore the metadata log from a copy, or set metadata.log.dir to its directory. klog cannot assign the \
-             partitions to topics without it. To start without the old data, move the directories in log.dirs away, \
-             or select another --data-dir"
-                .into(),
-        ),
-        StartError::Takeover(error) => takeover::hint(error).map(str::to_owned),
-        StartError::Metadata(MetadataError::Full { .. }) => {
-            Some("free some space on this disk, then start klog again".into())
-        }
-        StartError::Metadata(_) => Some(verify(metadata)),
-        StartError::Tls(_)
-        | StartError::Register(_) | StartError::Join(_) | StartError::Storage(_) => None,
-    };
-    match hint {
-        Some(hint) => advise(error, hint),
-        None => error.into(),
-    }
 }
 
 /// Prints the line that scripts wait for. The broker runs on if nothing reads the line.

@@ -1,4 +1,4 @@
-//! The broker's configuration: command line over file over defaults.
+//! The broker's configuration: command line over variables over file over defaults.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -13,7 +13,7 @@ use klog::config::{
 use serde::Serialize;
 
 use super::args::Args;
-use super::neighbours;
+use super::{environment, neighbours};
 use crate::exit::{Hint as _, advise};
 use crate::output::{ListFormat, Row, Rows};
 
@@ -29,6 +29,8 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
         Some(path) => read(path)?,
         None => (Vec::new(), Vec::new()),
     };
+    entries.extend(environment::entries(args));
+    problems.extend(environment::fill_in(&mut entries));
     entries.extend(of_cluster.into_iter().map(|(key, value)| from_command_line(key, value)));
     entries.extend(from_options(args));
     let checked = BrokerConfig::load(&entries).and_then(|loaded| {
@@ -44,14 +46,18 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
     }
 }
 
-/// The settings of the file and of `--set`, without those that other options stand for.
+/// The settings of the file, the variables and `--set`, without those that other options stand for.
 ///
 /// # Errors
 /// The file cannot be read.
 pub fn entries(args: &Args) -> anyhow::Result<Vec<Entry>> {
     let of_file = args.config.as_deref().map(read).transpose()?;
     let set = args.set.iter().map(|(key, value)| from_command_line(key, value.clone()));
-    Ok(of_file.unwrap_or_default().0.into_iter().chain(set).collect())
+    let mut entries = of_file.unwrap_or_default().0;
+    entries.extend(environment::entries(args));
+    // Loading the settings reports the problems.
+    environment::fill_in(&mut entries);
+    Ok(entries.into_iter().chain(set).collect())
 }
 
 fn read(path: &Path) -> anyhow::Result<(Vec<Entry>, Vec<ConfigError>)> {
@@ -85,7 +91,9 @@ fn from_options(args: &Args) -> Vec<Entry> {
     // Among other nodes, a node has a second listener.
     let alone = args.listen.as_ref().filter(|_| !neighbours::has_any(args));
     entries.extend(alone.map(|at| entry("listeners", address(at))));
-    entries.extend(args.advertise.as_ref().map(|at| entry("advertised.listeners", address(at))));
+    // A listed peer advertises its controller there too.
+    let advertised = args.advertise.as_ref().filter(|at| !args.peers.contains(at));
+    entries.extend(advertised.map(|at| entry("advertised.listeners", address(at))));
     entries.extend(args.data_dir.as_ref().map(|dir| entry("log.dirs", dir.display().to_string())));
     entries.extend(args.node_id.map(|id| entry("node.id", id.to_string())));
     entries
@@ -94,7 +102,7 @@ fn from_options(args: &Args) -> Vec<Entry> {
 fn refuse(file: Option<&Path>, mut problems: Vec<ConfigError>) -> anyhow::Error {
     problems.sort_by_key(|problem| match problem.origin {
         Source::File { line } => line,
-        Source::CommandLine | Source::Default => usize::MAX,
+        Source::Environment | Source::CommandLine | Source::Default => usize::MAX,
     });
     let lines: Vec<String> = problems.iter().map(|problem| format!("  {problem}")).collect();
     let place = file.map_or(String::new(), |path| format!(" in {}", path.display()));

@@ -8,16 +8,18 @@ use super::change::TopicChange;
 use super::explain_topic;
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster;
+use crate::cmd::cluster::resize;
 use crate::connect::explain;
 use crate::exit::{Hint as _, usage};
 use crate::output::{Outcome, count};
 use crate::values;
 
-/// Change the configs of a topic, or add partitions
+/// Change the configs of a topic or its number of replicas, or add partitions
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog topics alter events -c retention.ms=86400000 --unset segment.bytes
-  klog topics alter events --partitions 12")]
+  klog topics alter events --partitions 12
+  klog topics alter events -r 3")]
 pub struct Args {
     /// The topic
     #[arg(value_name = "NAME", value_parser = values::topic)]
@@ -33,6 +35,15 @@ pub struct Args {
     /// New records of a key may go to another partition than earlier ones.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
     partitions: Option<i32>,
+    /// Give each partition this number of replicas, and wait until they are in sync
+    #[arg(
+        short,
+        long,
+        value_name = "N",
+        value_parser = clap::value_parser!(u16).range(1..),
+        conflicts_with_all = ["configs", "unset", "partitions"]
+    )]
+    replication_factor: Option<u16>,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -40,12 +51,17 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
+    if let Some(replicas) = args.replication_factor {
+        let (admin, options) = (admin(&args.common).await?, (&args.change, &args.common));
+        return resize(&admin, &args.name, replicas.into(), options).await;
+    }
     let set = |(key, value): &(String, String)| (key.clone(), Some(value.clone()));
     let unset = |key: &String| (key.clone(), None);
     let changes: Vec<(String, Option<String>)> =
         args.configs.iter().map(set).chain(args.unset.iter().map(unset)).collect();
     if changes.is_empty() && args.partitions.is_none() {
-        return Err(usage("nothing to change")).hint("-c KEY=VALUE, --unset KEY or --partitions N");
+        return Err(usage("nothing to change"))
+            .hint("-c KEY=VALUE, --unset KEY, --partitions N or -r N");
     }
     let (name, dry_run) = (&args.name, args.change.dry_run);
     let admin = admin(&args.common).await?;

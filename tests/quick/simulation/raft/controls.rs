@@ -16,6 +16,11 @@ fn assert_found(sabotage: Sabotage, wanted: &[Invariant]) {
 }
 
 #[test]
+fn voter_that_votes_with_an_empty_disk_loses_records() {
+    assert_found(Sabotage::TrustEmptyDisks, &[CommittedStays, LeadersHaveCommitted]);
+}
+
+#[test]
 fn vote_that_is_not_saved_elects_two_leaders() {
     assert_found(Sabotage::ForgetVotes, &[OneLeaderPerEpoch]);
 }

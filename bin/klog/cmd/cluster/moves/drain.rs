@@ -28,7 +28,7 @@ pub struct Args {
     #[arg(value_name = "NODE", value_parser = clap::value_parser!(i32).range(0..))]
     node: i32,
     /// Undo moves that are not complete
-    #[arg(long)]
+    #[arg(long, conflicts_with = "throttle")]
     cancel: bool,
     #[command(flatten)]
     options: MoveOptions,
@@ -46,8 +46,7 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         note(format!("node {node} has no replicas"));
         return Ok(());
     }
-    let throttle = options.throttle.map_or(String::new(), |rate| format!(" --throttle {rate}"));
-    let again = format!("klog cluster drain {node}{throttle}");
+    let again = format!("klog cluster drain {node}{}", options.again());
     carry_out(&admin, plan, options, wants_progress(log), again).await?;
     if options.change.dry_run {
         return Ok(());
@@ -70,12 +69,20 @@ async fn plan(admin: &Admin, node: i32) -> anyhow::Result<Plan> {
         let error = anyhow::anyhow!("there is no broker with the id {node}");
         return Err(advise(error, "`klog cluster` shows all nodes"));
     }
+    moves_off(&inventory, node)
+}
+
+/// The moves that leave no replica on a node.
+pub(super) fn moves_off(inventory: &Inventory, node: i32) -> anyhow::Result<Plan> {
     let all: Vec<_> = inventory.partitions.iter().collect();
     let replicas: Vec<Replicas> = all.iter().map(|(_, placed)| placed.replicas.clone()).collect();
     let brokers = inventory.open_brokers(Some(node));
     let after = placement::drain(&replicas, &brokers).map_err(|error| {
         let (topic, number) = all[error.partition].0;
-        anyhow::Error::from(error).context(format!("{topic}[{number}] cannot leave node {node}"))
+        let fewer = error.brokers.max(1);
+        let hint = format!("start another node first, or `klog topics alter {topic} -r {fewer}`");
+        let what = format!("{topic}[{number}] cannot leave node {node}");
+        advise(anyhow::Error::from(error).context(what), hint)
     })?;
     let mut plan = Plan::default();
     for ((partition, now), to) in all.into_iter().zip(after) {

@@ -77,11 +77,10 @@ impl Execution<'_> {
         let mut copied = Copied::new(self.admin, self.plan.copy_bytes(), self.shows_progress);
         loop {
             let moving = self.admin.list_reassignments().await.map_err(explain)?;
+            let moving: BTreeSet<(&str, i32)> =
+                moving.iter().map(|it| (it.topic.as_str(), it.partition)).collect();
             let is_wanted = |(partition, _): &(&&Partition, &&Move)| {
-                let same = |it: &klog::client::Reassignment| {
-                    it.partition == partition.1 && it.topic == *partition.0
-                };
-                moving.iter().any(same)
+                moving.contains(&(partition.0.as_str(), partition.1))
             };
             let left: Vec<&Move> = wanted.iter().filter(is_wanted).map(|(_, one)| *one).collect();
             if left.is_empty() {
@@ -152,7 +151,7 @@ impl Drop for GoesOn<'_> {
     fn drop(&mut self) {
         if let Some(again) = self.again {
             message(format!(
-                "the cluster goes on moving the partitions: `{again}` waits again, --cancel instead undoes the move"
+                "the cluster goes on moving the partitions: `{again}` waits again, --cancel of `move` or `drain` undoes the move"
             ));
         }
     }

@@ -1,4 +1,4 @@
-//! Moves replicas between brokers: `klog cluster move` and `klog cluster drain`.
+//! Moves replicas between brokers: `klog cluster move`, `drain`, `rebalance` and `remove`.
 
 mod cancel;
 mod copied;
@@ -6,6 +6,9 @@ mod drain;
 mod execute;
 mod inventory;
 mod plan;
+mod rebalance;
+mod remove;
+mod resize;
 mod throttle;
 mod topic;
 
@@ -14,22 +17,32 @@ use klog::client::Admin;
 pub use self::drain::{Args as DrainArgs, run as drain};
 use self::execute::Execution;
 use self::plan::Plan;
+pub use self::rebalance::{Args as RebalanceArgs, run as rebalance};
+pub use self::remove::{Args as RemoveArgs, run as remove};
+pub use self::resize::resize;
 pub use self::topic::{Args as MoveArgs, run as move_topic};
 use crate::admin_args::{Change, Common};
 use crate::values;
 
-/// Options of both commands.
+/// Options of all these commands.
 #[derive(clap::Args, Debug)]
 struct MoveOptions {
     /// Copy at most so many bytes per second, from and to each node: 10MB, 64MiB
     ///
     /// The limit applies until all of the partitions have moved. In-sync replicas have no limit.
-    #[arg(long, value_name = "SIZE", value_parser = rate, conflicts_with = "cancel")]
+    #[arg(long, value_name = "SIZE", value_parser = rate)]
     throttle: Option<u64>,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
     common: Common,
+}
+
+impl MoveOptions {
+    /// The options that a repeated command needs.
+    fn again(&self) -> String {
+        self.throttle.map_or(String::new(), |rate| format!(" --throttle {rate}"))
+    }
 }
 
 fn rate(text: &str) -> Result<u64, String> {

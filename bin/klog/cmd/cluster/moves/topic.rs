@@ -1,6 +1,6 @@
 //! `klog cluster move`
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klog::client::Admin;
 
@@ -40,7 +40,7 @@ pub struct Args {
     #[arg(long)]
     spread: bool,
     /// Undo moves that are not complete
-    #[arg(long)]
+    #[arg(long, conflicts_with = "throttle")]
     cancel: bool,
     #[command(flatten)]
     options: MoveOptions,
@@ -95,6 +95,7 @@ async fn plan(admin: &Admin, args: &Args, selected: &[Partition]) -> anyhow::Res
         *others.entry(*broker).or_default() += 1;
     }
     let replicas: Vec<Replicas> = own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
+    let selected: BTreeSet<&Partition> = selected.iter().collect();
     let is_selected = |at: usize| selected.contains(own[at].0);
     let brokers = inventory.open_brokers(None);
     let spread = placement::spread(&replicas, is_selected, &brokers, &others)?;
@@ -112,8 +113,7 @@ fn again(args: &Args) -> String {
     let colon = if numbers.is_empty() { "" } else { ":" };
     let to: Vec<String> = args.to.iter().map(ToString::to_string).collect();
     let how = if args.spread { "--spread".to_owned() } else { format!("--to {}", to.join(",")) };
-    let throttle =
-        args.options.throttle.map_or(String::new(), |rate| format!(" --throttle {rate}"));
+    let throttle = args.options.again();
     let topic = &args.topic.topic;
     format!("klog cluster move {topic}{colon}{} {how}{throttle}", numbers.join(","))
 }

@@ -1,6 +1,6 @@
 //! Evens out the load of brokers, one step from broker to broker at a time.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::layout::Layout;
 
@@ -12,18 +12,60 @@ pub struct Step {
     pub to: i32,
 }
 
+/// The possible steps between each pair of brokers, cheapest first. A change of one partition updates
+/// only its own steps, so a plan costs in proportion to the partitions.
+#[derive(Default)]
+pub struct Steps(BTreeMap<(i32, i32), BTreeSet<(i64, usize)>>);
+
+impl Steps {
+    pub fn add(&mut self, steps: Vec<(i64, Step)>) {
+        for (cost, Step { partition, from, to }) in steps {
+            self.0.entry((from, to)).or_default().insert((cost, partition));
+        }
+    }
+
+    pub fn remove(&mut self, steps: Vec<(i64, Step)>) {
+        for (cost, Step { partition, from, to }) in steps {
+            self.0.entry((from, to)).or_default().remove(&(cost, partition));
+        }
+    }
+
+    pub fn cheapest(&self) -> BTreeMap<(i32, i32), Step> {
+        let first = |(&(from, to), steps): (&(i32, i32), &BTreeSet<(i64, usize)>)| {
+            Some(((from, to), Step { partition: steps.first()?.1, from, to }))
+        };
+        self.0.iter().filter_map(first).collect()
+    }
+
+    fn of_replicas(layout: &Layout<'_>, may_leave: &impl Fn(usize, i32) -> bool) -> Steps {
+        let mut steps = Steps::default();
+        layout.partitions().for_each(|partition| steps.add(moves(layout, partition, may_leave)));
+        steps
+    }
+
+    fn move_replica(
+        &mut self,
+        layout: &mut Layout<'_>,
+        step: Step,
+        may_leave: &impl Fn(usize, i32) -> bool,
+    ) {
+        self.remove(moves(layout, step.partition, may_leave));
+        layout.move_replica(step.partition, step.from, step.to);
+        self.add(moves(layout, step.partition, may_leave));
+    }
+}
+
 /// Moves replicas until all brokers have the same number, give or take one, as far as racks allow it.
 /// Only replicas that `may_leave` their broker move.
 pub fn replicas(layout: &mut Layout<'_>, may_leave: impl Fn(usize, i32) -> bool) {
-    loop {
-        let steps = cheapest_steps(layout, &may_leave);
-        let Some(path) = path(layout.load(), &steps) else { return };
+    let mut steps = Steps::of_replicas(layout, &may_leave);
+    while let Some(path) = path(layout.load(), &steps.cheapest()) {
         // From the end, so that each broker has room before it gets a replica.
         for step in path.into_iter().rev() {
             if !layout.may_move(step.partition, step.from, step.to) {
                 return; // two steps concern the same partition
             }
-            layout.move_replica(step.partition, step.from, step.to);
+            steps.move_replica(layout, step, &may_leave);
         }
     }
 }
@@ -34,41 +76,41 @@ pub fn beside(
     others: &BTreeMap<i32, usize>,
     may_change: impl Fn(usize) -> bool,
 ) {
+    let may_leave = |partition, _| may_change(partition);
+    let mut all = Steps::of_replicas(layout, &may_leave);
     loop {
         let own = layout.load();
         let total = |id: i32| own[&id] + others.get(&id).copied().unwrap_or_default();
-        let steps = cheapest_steps(layout, &|partition, _| may_change(partition));
+        let steps = all.cheapest();
         let helps = |step: &&Step| {
             own[&step.from] == own[&step.to] + 1 && total(step.from) >= total(step.to) + 2
         };
         let best = steps.values().filter(helps).max_by_key(|it| total(it.from) - total(it.to));
-        let Some(Step { partition, from, to }) = best.copied() else { return };
-        layout.move_replica(partition, from, to);
+        let Some(step) = best.copied() else { return };
+        all.move_replica(layout, step, &may_leave);
     }
 }
 
-/// For each pair of brokers, the replica whose move copies least.
-fn cheapest_steps(
+/// The possible moves of a partition's replicas, each with the bytes that it copies.
+fn moves(
     layout: &Layout<'_>,
+    partition: usize,
     may_leave: &impl Fn(usize, i32) -> bool,
-) -> BTreeMap<(i32, i32), Step> {
-    let mut cheapest: BTreeMap<(i32, i32), (i64, Step)> = BTreeMap::new();
-    for partition in layout.partitions() {
-        for from in layout.replicas(partition).iter().copied() {
-            if !layout.load().contains_key(&from) || !may_leave(partition, from) {
-                continue;
-            }
-            let saved = layout.bytes_for(partition, from);
-            for to in layout.load().keys().copied() {
-                let bytes = layout.bytes_for(partition, to) - saved;
-                let known = cheapest.get(&(from, to)).map(|(bytes, _)| *bytes);
-                if known.is_none_or(|known| bytes < known) && layout.may_move(partition, from, to) {
-                    cheapest.insert((from, to), (bytes, Step { partition, from, to }));
-                }
-            }
+) -> Vec<(i64, Step)> {
+    let mut moves = Vec::new();
+    for from in layout.replicas(partition).iter().copied() {
+        if !layout.load().contains_key(&from) || !may_leave(partition, from) {
+            continue;
         }
+        let saved = layout.bytes_for(partition, from);
+        let targets =
+            layout.load().keys().copied().filter(|to| layout.may_move(partition, from, *to));
+        moves.extend(
+            targets
+                .map(|to| (layout.bytes_for(partition, to) - saved, Step { partition, from, to })),
+        );
     }
-    cheapest.into_iter().map(|(pair, (_, step))| (pair, step)).collect()
+    moves
 }
 
 /// The shortest way from a broker to one with at least two fewer: from the most loaded broker that has

@@ -83,16 +83,7 @@ pub async fn remove(
     dry_run: bool,
     format: ListFormat,
 ) -> anyhow::Result<()> {
-    let quorum = describe(admin).await?;
-    let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else {
-        let error = anyhow::anyhow!("node {id} is no voter");
-        return Err(advise(error, "`klog cluster quorum` shows the voters"));
-    };
-    if quorum.voters.len() == 1 {
-        let error = anyhow::anyhow!("node {id} is the only voter");
-        return Err(advise(error, "`klog cluster quorum add NODE` adds another one first"));
-    }
-    let directory_id = known_directory(voter)?;
+    let directory_id = removable(admin, id).await?;
     let mut outcome = Outcome::new(dry_run, format);
     if !dry_run {
         let removed = admin.remove_voter(id, directory_id).await;
@@ -104,6 +95,20 @@ pub async fn remove(
         format!("node {id} is no longer a voter"),
     )?;
     outcome.finish()
+}
+
+/// The directory id of a voter that the quorum can do without.
+pub async fn removable(admin: &Admin, id: i32) -> anyhow::Result<klog::base::TopicId> {
+    let quorum = describe(admin).await?;
+    let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else {
+        let error = anyhow::anyhow!("node {id} is no voter");
+        return Err(advise(error, "`klog cluster quorum` shows the voters"));
+    };
+    if quorum.voters.len() == 1 {
+        let error = anyhow::anyhow!("node {id} is the only voter");
+        return Err(advise(error, "`klog cluster quorum add NODE` adds another one first"));
+    }
+    known_directory(voter)
 }
 
 /// A quorum with a fixed set of voters has no directory ids.

@@ -3,6 +3,8 @@
 mod change;
 mod list;
 
+pub use self::change::removable;
+
 use clap::ValueEnum;
 use klog::client::{Admin, ClientError, ConnectionError, QuorumDescription};
 

@@ -38,7 +38,20 @@ pub fn error(
         return None;
     }
     let error = anyhow::anyhow!(found.join("; "));
-    Some(match wrong.first().map(|node| hint(node)) {
+    let first =
+        wrong.first().map_or(String::new(), |node| format!("start node {} again. ", node.node));
+    let hint = if matches!(controllers, Controllers::Missing) {
+        Some(format!(
+            "{first}If most controllers are lost for good, `klog cluster recover --data-dir DIR` goes on with one"
+        ))
+    } else if partitions.iter().any(|row| row.leader.is_none()) {
+        Some(format!(
+            "{first}If the replicas with all records are lost for good, `klog cluster elect --unclean` goes on with the others"
+        ))
+    } else {
+        wrong.first().map(|node| hint(node))
+    };
+    Some(match hint {
         Some(hint) => advise(error, hint),
         None => error,
     })

@@ -5,9 +5,12 @@ mod nodes;
 mod partitions;
 mod survey;
 
+use std::time::{Duration, Instant};
+
 use klog::client::Client;
 use serde::Serialize;
 
+use self::nodes::NodeRow;
 use self::partitions::PartitionRow;
 use self::survey::{Controllers, Survey};
 use crate::admin_args::{self, Common};
@@ -19,6 +22,7 @@ The field `kind` tells them apart.
 Examples:
   klog cluster
   klog cluster --format json
+  klog cluster --wait 2m
   klog cluster -b node1:9092 -q > /dev/null || echo something is wrong";
 
 /// A table shows so many partitions. More would move the nodes off the screen.
@@ -55,23 +59,63 @@ impl Row for ClusterRow {
     }
 }
 
-pub async fn run(common: &Common) -> anyhow::Result<()> {
-    let client = admin_args::client(&common.client).await?;
-    let patient = admin_args::client(&common.client).await?;
-    let survey = Survey::make(&client, &patient, common.client.timeout()).await?;
-    let nodes = nodes::nodes(&survey);
-    let partitions = partitions::lacking(&survey.topics, &survey.moving);
+/// The pause between two looks at a cluster that is not healthy yet.
+const POLL: Duration = Duration::from_millis(250);
+
+/// The cluster at one moment.
+struct Look {
+    client: Client,
+    survey: Survey,
+    nodes: Vec<NodeRow>,
+    partitions: Vec<PartitionRow>,
+}
+
+impl Look {
+    async fn take(common: &Common) -> anyhow::Result<Look> {
+        let client = admin_args::client(&common.client).await?;
+        let patient = admin_args::client(&common.client).await?;
+        let survey = Survey::make(&client, &patient, common.client.timeout()).await?;
+        let nodes = nodes::nodes(&survey);
+        let is_silent = |id: i32| survey.answers.get(&id).is_some_and(Option::is_none);
+        let partitions = partitions::lacking(&survey.topics, &survey.moving, is_silent);
+        Ok(Look { client, survey, nodes, partitions })
+    }
+
+    fn error(&self) -> Option<anyhow::Error> {
+        findings::error(&self.survey.controllers, &self.nodes, &self.partitions)
+    }
+
+    /// Looks until nothing is wrong, or the time is over. Says what it waits for.
+    async fn when_healthy(common: &Common, wait: Duration) -> anyhow::Result<Look> {
+        let (begun, mut said) = (Instant::now(), String::new());
+        loop {
+            let look = Look::take(common).await;
+            let wrong = match &look {
+                Ok(look) => look.error().map(|error| error.to_string()),
+                Err(error) => Some(error.to_string()),
+            };
+            let Some(wrong) = wrong.filter(|_| begun.elapsed() < wait) else { return look };
+            if wrong != said {
+                note(format!("waiting: {wrong}"));
+                said = wrong;
+            }
+            tokio::time::sleep(POLL).await;
+        }
+    }
+}
+
+pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> {
+    let look = Look::when_healthy(common, wait.unwrap_or_default()).await?;
+    let error = look.error();
+    let Look { client, survey, nodes, partitions } = look;
     summary(&client, &survey, &partitions, common.format)?;
     let mut rows = Rows::new(common.format);
-    for node in nodes.iter().cloned() {
+    for node in nodes {
         rows.push(node)?;
     }
     rows.finish()?;
     print_partitions(&partitions, common.format)?;
-    match findings::error(&survey.controllers, &nodes, &partitions) {
-        Some(error) => Err(error),
-        None => Ok(()),
-    }
+    error.map_or(Ok(()), Err)
 }
 
 /// The cluster as a whole.

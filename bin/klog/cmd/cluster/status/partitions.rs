@@ -10,7 +10,7 @@ use crate::output::{Row, or_dash};
 #[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
 #[serde(rename_all = "kebab-case")]
 pub enum Lack {
-    /// The partition has no leader: nobody can read or write it.
+    /// The partition has no leader that answers: nobody can read or write it.
     Offline,
     /// Fewer replicas are in sync than the partition should have.
     UnderReplicated,
@@ -31,7 +31,7 @@ pub struct PartitionRow {
     topic: String,
     partition: i32,
     pub state: Lack,
-    leader: Option<i32>,
+    pub leader: Option<i32>,
     replicas: Vec<i32>,
     isr: Vec<i32>,
 }
@@ -68,15 +68,21 @@ fn ids(ids: &[i32]) -> String {
 }
 
 /// The partitions that lack something, offline ones first. New replicas of a partition that moves may
-/// still lack records.
-pub fn lacking(topics: &[TopicDescription], moving: &[Reassignment]) -> Vec<PartitionRow> {
+/// still lack records. A leader that `is_silent` serves nobody.
+pub fn lacking(
+    topics: &[TopicDescription],
+    moving: &[Reassignment],
+    is_silent: impl Fn(i32) -> bool,
+) -> Vec<PartitionRow> {
     let added: BTreeMap<(&str, i32), usize> =
         moving.iter().map(|it| ((it.topic.as_str(), it.partition), it.adding.len())).collect();
     let mut rows = Vec::new();
     for topic in topics {
         for partition in &topic.partitions {
             let added = added.get(&(topic.name.as_str(), partition.partition));
-            let Some(state) = lack(partition, added.copied().unwrap_or_default()) else { continue };
+            let dead = partition.leader.filter(|leader| is_silent(*leader)).map(|_| Lack::Offline);
+            let state = dead.or_else(|| lack(partition, added.copied().unwrap_or_default()));
+            let Some(state) = state else { continue };
             rows.push(PartitionRow {
                 kind: "partition",
                 topic: topic.name.to_string(),

@@ -72,7 +72,12 @@ pub fn prepare(
         let error = anyhow!("{} holds a single node, not a cluster", data.display());
         return Err(advise(error, format!("klog serve --data-dir {}", quoted(data))));
     }
-    if known > 0 && base_port.is_some() {
+    // Port 0 has selected free ones.
+    let is_other = |port: u16| {
+        let first = read_addresses(&config(data, 1));
+        port > 0 && first.is_ok_and(|first| first.clients != format!("{HOST}:{port}"))
+    };
+    if known > 0 && base_port.is_some_and(is_other) {
         let file = config(data, 1);
         return Err(anyhow!("{} already holds a cluster with ports of its own", data.display()))
             .hint(format!(

@@ -49,7 +49,7 @@ impl Shared {
     /// The settings are not valid, or name several listeners for clients.
     pub fn load(args: &Args) -> anyhow::Result<Option<Shared>> {
         let concerns_all = |(key, _): &(String, String)| OF_ALL.contains(&&**key);
-        if args.config.is_none() && !args.set.iter().any(concerns_all) {
+        if args.config.is_none() && !args.from_env && !args.set.iter().any(concerns_all) {
             return Ok(None);
         }
         let config = settings::load(args, Vec::new())?.config;

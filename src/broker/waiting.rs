@@ -1,0 +1,86 @@
+//! Tells the log and `/healthz` what a starting node waits for.
+
+use std::convert::Infallible;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+use crate::net::ConnectionSettings;
+use crate::quorum::{Heard, survey};
+
+/// Nodes that start together find each other within this time.
+const QUIET: Duration = Duration::from_secs(2);
+/// The same reason is logged again after this time.
+const REPEAT: Duration = Duration::from_secs(60);
+
+#[derive(Debug)]
+pub struct Waiting {
+    since: Instant,
+    reason: Mutex<Option<String>>,
+    logged: Mutex<Option<(String, Instant)>>,
+}
+
+impl Waiting {
+    pub fn new() -> Waiting {
+        Waiting { since: Instant::now(), reason: Mutex::default(), logged: Mutex::default() }
+    }
+
+    /// The reason why the node waits; `None` while it works.
+    pub fn reason(&self) -> Option<String> {
+        self.reason.lock().clone()
+    }
+
+    /// Notes the reason, with the answers of the other controllers. `cluster` is this node's id of its
+    /// cluster, if it has one.
+    pub fn note(&self, what: &str, answers: &[(String, Heard)], cluster: Option<&str>) {
+        let foreign = |heard: &Heard| {
+            let (own, other) = cluster.zip(heard.cluster_id())?;
+            (own != other).then(|| format!("belongs to another cluster, {other}, not to {own}"))
+        };
+        let told = answers.iter().map(|(address, heard)| match (foreign(heard), heard) {
+            (Some(foreign), _) => format!("{address} {foreign}"),
+            (None, Heard::Member(_)) => format!("{address} answers"),
+            (None, Heard::Empty(_)) => format!("{address} is empty"),
+            (None, Heard::Nothing(why)) => format!("{address}: {why}"),
+        });
+        let reason = std::iter::once(what.to_owned()).chain(told).collect::<Vec<_>>().join("; ");
+        *self.reason.lock() = Some(reason.clone());
+        let mut logged = self.logged.lock();
+        let is_news = logged
+            .as_ref()
+            .is_none_or(|(last, at)| at.elapsed() >= if *last == reason { REPEAT } else { QUIET });
+        if is_news && self.since.elapsed() >= QUIET {
+            match answers.iter().any(|(_, heard)| foreign(heard).is_some()) {
+                true => tracing::error!("{reason}"),
+                false => tracing::warn!("{reason}"),
+            }
+            *logged = Some((reason, Instant::now()));
+        }
+    }
+
+    pub fn end(&self) {
+        *self.reason.lock() = None;
+    }
+
+    /// Waits for `work`, and meanwhile asks the controllers why it takes so long.
+    pub async fn for_controllers<T>(
+        &self,
+        (what, cluster): (&str, Option<&str>),
+        (controllers, connection): (&[String], &ConnectionSettings),
+        work: impl Future<Output = T>,
+    ) -> T {
+        *self.reason.lock() = Some(what.to_owned());
+        let explain = async {
+            loop {
+                tokio::time::sleep(QUIET).await;
+                self.note(what, &survey(controllers, connection).await, cluster);
+            }
+        };
+        let done = tokio::select! {
+            done = work => done,
+            never = explain => { let never: Infallible = never; match never {} }
+        };
+        self.end();
+        done
+    }
+}

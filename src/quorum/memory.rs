@@ -1,0 +1,93 @@
+//! A controller remembers two things beside its log: how far the log was committed, and that it began
+//! without one. The files are in the log directory, so that they outlive a removed metadata log.
+
+use std::io::{ErrorKind, IoSlice};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::metadata_partition;
+use crate::base::Offset;
+use crate::log::StorageError;
+use crate::log::file_names::{LOG_SUFFIX, METADATA_COMMITTED, METADATA_SNAPSHOT_SUFFIX, REJOINING};
+use crate::os::{Disk, DiskFile, OpenMode};
+
+pub struct Memory {
+    disk: Arc<dyn Disk>,
+    dir: PathBuf,
+    committed: Offset,
+    file: Option<Arc<dyn DiskFile>>,
+}
+
+impl Memory {
+    /// Reads the files in a log directory. A damaged offset counts as 0.
+    ///
+    /// # Errors
+    /// The disk failed.
+    pub fn read(disk: Arc<dyn Disk>, dir: &Path) -> Result<Memory, StorageError> {
+        let path = dir.join(METADATA_COMMITTED);
+        let text = disk.read(&path).map_err(StorageError::at("read", &path))?;
+        let number = text.and_then(|text| str::from_utf8(&text).ok()?.trim().parse().ok());
+        let committed = number.and_then(Offset::from_wire).unwrap_or_default();
+        Ok(Memory { disk, dir: dir.into(), committed, file: None })
+    }
+
+    pub fn committed(&self) -> Offset {
+        self.committed
+    }
+
+    /// Notes a high watermark, without a sync: an older offset is also true, and so a failed write
+    /// does no harm.
+    pub fn commit(&mut self, end: Offset) {
+        if end <= self.committed {
+            return;
+        }
+        self.committed = end;
+        let text = format!("{:020}\n", end.get());
+        let written = match &self.file {
+            Some(file) => file.write_all_at(&mut [IoSlice::new(text.as_bytes())], 0),
+            None => {
+                let created = self.disk.write(&self.dir.join(METADATA_COMMITTED), text.as_bytes());
+                created.map(|file| self.file = Some(file))
+            }
+        };
+        if let Err(error) = written {
+            tracing::debug!(%error, "cannot note how far the metadata log is committed");
+        }
+    }
+
+    /// Notes durably whether the node still has to copy the log.
+    ///
+    /// # Errors
+    /// The disk failed or is full.
+    pub fn set_rejoining(&mut self, is_rejoining: bool) -> Result<(), StorageError> {
+        let path = self.dir.join(REJOINING);
+        let changed = match is_rejoining {
+            true => self.disk.replace(&path, b""),
+            false => self.disk.remove_if_there(&path).and_then(|()| self.disk.sync_dir(&self.dir)),
+        };
+        changed.map_err(StorageError::at("write", path))
+    }
+}
+
+/// Whether the controller with this log directory began without a log, and has not copied it yet.
+pub fn is_rejoining(disk: &dyn Disk, dir: &Path) -> bool {
+    let found = disk.read(&dir.join(REJOINING));
+    found.is_ok_and(|found| found.is_some())
+}
+
+/// Whether a log directory has neither a record nor a snapshot of the metadata. A folder that cannot
+/// be read may have some.
+pub fn has_no_metadata(disk: &dyn Disk, dir: &Path) -> bool {
+    let folder = dir.join(metadata_partition().to_string());
+    let is_empty = |name: &str| {
+        let file = disk.open(&folder.join(name), OpenMode::Read);
+        file.and_then(|file| file.is_empty()).unwrap_or(false)
+    };
+    let has_nothing = |name: &str| {
+        !name.ends_with(METADATA_SNAPSHOT_SUFFIX) && (!name.ends_with(LOG_SUFFIX) || is_empty(name))
+    };
+    match disk.list(&folder) {
+        Ok(entries) => entries.iter().all(|entry| has_nothing(&entry.name)),
+        Err(error) => error.kind() == ErrorKind::NotFound,
+    }
+}

@@ -1,0 +1,74 @@
+//! The commands for the life of a cluster.
+
+use harness::wait::until;
+
+use super::nodes::Nodes;
+
+#[test]
+fn unlisted_node_is_a_broker_and_gets_its_share() {
+    let mut nodes = Nodes::three_peers();
+    nodes.klog("topics create wide -p 12 -r 1").text();
+    nodes.start_peer(4);
+    nodes.until_listening(4);
+    assert_eq!(nodes.voter_ids(), [1, 2, 3]);
+    nodes.klog("cluster rebalance").text();
+    let replicas = || {
+        let disks = nodes.json("cluster disks");
+        let mut counts = Vec::from_iter(disks.iter().filter_map(|disk| disk["replicas"].as_u64()));
+        counts.sort_unstable();
+        counts
+    };
+    until("the replicas are even", || (replicas() == [3, 4, 4, 4]).then_some(()));
+    assert!(nodes.klog("cluster rebalance").stderr.contains("nothing to move"));
+
+    nodes.klog("cluster remove 3").text();
+    nodes.kill(3);
+    nodes.assert_healed(&[1, 2, 4]);
+    assert_eq!(nodes.voter_ids(), [1, 2]);
+    let refused = nodes.klog("cluster remove 4");
+    assert!(!refused.ok && refused.stderr.contains("klog topics alter t -r 2"), "{refused:?}");
+    nodes.kill(4);
+    until("node 4 is fenced", || {
+        nodes.klog("cluster").stderr.contains("node 4 is fenced").then_some(())
+    });
+    nodes.klog("topics delete wide --yes").text();
+    nodes.klog("topics alter t -r 2").text();
+    nodes.klog("cluster remove 4").text();
+    nodes.assert_healed(&[1, 2]);
+}
+
+#[test]
+fn leaders_return_and_the_longest_replica_wins_an_unclean_election() {
+    let mut nodes = Nodes::three_peers();
+    for node in [4, 5] {
+        nodes.start_peer(node);
+        nodes.until_listening(node);
+    }
+    nodes.klog("cluster move t --to 4,5,3").text();
+    nodes.klog("topics alter t -c min.insync.replicas=1").text();
+    nodes.klog("cluster elect t").text();
+    until("the preferred replica leads", || (nodes.leader() == 4).then_some(()));
+    for node in [4, 5] {
+        nodes.stop(node);
+        nodes.write(10);
+    }
+    nodes.stop(3);
+    for node in [4, 5] {
+        nodes.start_peer(node);
+        nodes.until_listening(node);
+    }
+    let status = nodes.klog("cluster");
+    assert!(!status.ok && status.stderr.contains("elect --unclean"), "{status:?}");
+    let plan = nodes.json("cluster elect --unclean --dry-run");
+    assert_eq!((&plan[0]["to"], &plan[0]["lost_from"]), (&5.into(), &110.into()));
+    assert!(!nodes.klog("cluster elect --unclean").ok, "nobody has confirmed it");
+    nodes.klog("cluster elect --unclean --yes").text();
+    assert_eq!(nodes.leader(), 5);
+
+    nodes.start_peer(3);
+    nodes.until_listening(3);
+    nodes.written = 110;
+    nodes.assert_healed(&[3, 4, 5]);
+    assert_eq!(nodes.stored(&nodes.strays(3)[0]), 10);
+    assert_eq!(nodes.partition()["replicas"], serde_json::json!([4, 5, 3]));
+}

@@ -1,0 +1,7 @@
+//! What operators do to a cluster: they lose disks, restore backups, change files and remove nodes.
+
+mod commands;
+mod identity;
+mod nodes;
+mod recipes;
+mod replicas;
