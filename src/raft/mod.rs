@@ -238,6 +238,8 @@ pub struct Raft {
     newest_fetch: Option<RequestId>,
     /// The number of the bootstrap server to ask next.
     next_server: usize,
+    /// Voters that did not answer may have moved, so the bootstrap servers are asked until then.
+    no_election_before: i64,
     /// Fetched batches are on their way into the log.
     is_appending: bool,
     is_installing: bool,
@@ -270,6 +272,7 @@ impl Raft {
             connections,
             newest_fetch: None,
             next_server: 0,
+            no_election_before: now,
             is_appending: false,
             is_installing: false,
             is_stopping: false,

@@ -196,7 +196,7 @@ impl Raft {
         let turn = self.voters.latest().iter().filter(is_before).count();
         let wait = self.settings.unreachable_wait_ms * i64::try_from(turn).unwrap_or(0);
         if let Role::Follower(follower) = &mut self.role {
-            follower.fetch_by = follower.fetch_by.min(self.now + wait);
+            follower.fetch_by = follower.fetch_by.min(self.no_election_before.max(self.now + wait));
             follower.has_leader = false;
         }
     }

@@ -66,6 +66,9 @@ impl Raft {
         if nominee.tally.is_won() {
             self.become_candidate();
         } else if is_lost || self.is_due(ends_at) {
+            if !is_lost {
+                self.no_election_before = self.now + self.settings.election_timeout_ms / 8;
+            }
             self.give_up_election();
         } else {
             self.ask_for_votes(true);

@@ -128,9 +128,8 @@ impl Raft {
             }
             _ => self.become_unattached(epoch, leader),
         }
-        // The voters may have moved, so the bootstrap servers are asked before the next attempt.
         if let Role::Unattached { election_at } = &mut self.role {
-            *election_at = (*election_at).max(self.now + self.settings.election_timeout_ms / 8);
+            *election_at = (*election_at).max(self.no_election_before);
         }
     }
 

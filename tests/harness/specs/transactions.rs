@@ -370,7 +370,7 @@ pub async fn transaction_succeeds_after_a_lost_record(address: &str) {
 /// needs a new epoch (KIP-360).
 pub async fn transaction_succeeds_after_a_refused_record(address: &str) {
     let client = client(address).await;
-    let name = TopicName::new("refused").unwrap();
+    let name = TopicName::new("refused-record").unwrap();
     let configs = vec![("max.message.bytes".to_owned(), "1000".to_owned())];
     let new = NewTopic { partitions: Some(1), configs, ..NewTopic::new(name.clone()) };
     Admin::new(&client).create_topics(&[new], false).await.unwrap()[0].1.clone().unwrap();

@@ -4,7 +4,7 @@ confluent.py VERB TOPIC [PROPERTY=VALUE]...
 
 produce    sends the numbers from 0 on until SIGTERM, idempotently; prints "NUMBER PARTITION OFFSET" for each acknowledgement
 consume    prints the same for each record, up to the end of every partition
-member     prints the same as a member of a group until SIGTERM, and "assigned PARTITION..." after each change
+member     prints the same as a member of a group, after each commit, until SIGTERM; "assigned PARTITION..." after each change
 transact   runs a transaction for each line of stdin: "commit NUMBER..." or "abort NUMBER..."
 """
 
@@ -60,12 +60,15 @@ def consume(topic: str, properties: Properties) -> None:
 
 
 def member(topic: str, properties: Properties) -> None:
-    consumer = Consumer({"auto.offset.reset": "earliest", **properties})
+    consumer = Consumer({"auto.offset.reset": "earliest", "enable.auto.commit": False, **properties})
     consumer.subscribe([topic])
     assigned: list[int] = []
     while not stopped.is_set():
-        if (record := consumer.poll(0.05)) is not None:
-            show(record.error(), record)
+        if records := consumer.consume(1000, 0.05):
+            # A commit at the end could meet a rebalance, and be refused.
+            consumer.commit(asynchronous=False)
+            for record in records:
+                show(record.error(), record)
         if (now := sorted(it.partition for it in consumer.assignment())) != assigned:
             assigned = now
             print("assigned", *assigned, flush=True)
