@@ -1,4 +1,4 @@
-//! What the tests of all tiers share: brokers, clients, loads and their checks. CONTRIBUTING.md
+//! The tests of all tiers share these brokers, clients, loads and their checks. CONTRIBUTING.md
 //! describes the tiers.
 
 pub mod broker;

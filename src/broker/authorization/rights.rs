@@ -1,4 +1,4 @@
-//! What each API needs: the one table behind every check. `tests/ci` asks klog and Apache Kafka
+//! The rights of each API: the one table behind every check. `tests/ci` asks klog and Apache Kafka
 //! with each of these rights alone.
 
 use crate::auth::{Operation, ResourceType};

@@ -1,4 +1,4 @@
-//! What operators do to a cluster: they lose disks, restore backups, change files and remove nodes.
+//! Operators lose disks, restore backups, change files and remove nodes.
 
 mod commands;
 mod identity;

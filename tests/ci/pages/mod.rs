@@ -1,4 +1,4 @@
-//! What people read: the examples of the manual, and pages in a browser.
+//! The examples of the manual, and pages in a browser.
 
 mod examples;
 mod perf_page;

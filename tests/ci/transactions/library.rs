@@ -1,4 +1,4 @@
-//! What transactions promise, against Apache Kafka 4.4.0: with `transaction.version` 2 and 1.
+//! The promises of transactions, against Apache Kafka 4.4.0: with `transaction.version` 2 and 1.
 
 use std::sync::LazyLock;
 

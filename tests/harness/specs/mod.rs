@@ -1,4 +1,4 @@
-//! What the client library promises, as functions of a broker's address. The quick tier runs them
+//! The promises of the client library, as functions of a broker's address. The quick tier runs them
 //! against klog, and the CI tier against Apache Kafka.
 
 pub mod admin;

@@ -42,7 +42,7 @@ fn controllers_that_authenticate_each_other_survive_faults() {
     }
 }
 
-/// What clients report while Kafka's own brokers restart one after the other: a coordinator has moved, a
+/// The errors of clients while Kafka's own brokers restart one after the other: a coordinator has moved, a
 /// connection was lost, or a transaction has outlasted its 3 s.
 const ROLLING_RESTART_ERRORS: [&str; 4] = [
     "Consumer commit error: CoordinatorLoadInProgress",
