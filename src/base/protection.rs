@@ -20,6 +20,20 @@ pub enum Protection {
     Fencing,
     /// Data from before the start of a broker is checked before it is served.
     Checksums,
+    /// Several controllers found a cluster only when all of them are empty.
+    Founding,
+    /// An empty controller listens for the calls of a quorum before it founds one.
+    Listening,
+    /// A voter with an empty disk does not vote.
+    EmptyVoters,
+    /// A file cannot name other voters than the data directory.
+    KnownVoters,
+    /// A replica without its log begins at offset 0.
+    LostReplicas,
+    /// A replica from before the start compares its log before it leads.
+    Comparison,
+    /// A follower keeps the committed records that its leader lacks.
+    CommittedRecords,
 }
 
 impl Protection {

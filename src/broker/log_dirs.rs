@@ -10,10 +10,12 @@ use super::start_error::StartError;
 use super::takeover;
 use crate::base::{BrokerId, TopicId, with_causes};
 use crate::config::BrokerConfig;
+use crate::log::file_names::METADATA_COMMITTED;
 use crate::log::{FileCache, LogDir, LogDirError, MetaProperties};
-use crate::meta::Image;
 use crate::os::Os;
-use crate::quorum::{ControllerStore, StartError as MetadataError, metadata_partition};
+use crate::quorum::{
+    ControllerStore, Memory, MetadataStore, StartError as MetadataError, metadata_partition,
+};
 use crate::zookeeper::OldCluster;
 
 /// The opened log directories, and the metadata store.
@@ -198,29 +200,40 @@ fn identify(
     Ok((cluster_id, ids))
 }
 
-/// Refuses a cluster that would set all partitions of this broker aside, and has never heard of its
-/// directories: the controllers have the cluster's id, but not its metadata.
+/// Refuses controllers that have the cluster's id, but not its metadata, if they would set partitions of
+/// this broker aside: all of them, while they have never heard of its directories, or any, while their
+/// log is shorter than this broker has seen it.
 ///
 /// # Errors
 /// `Identity`. The directories keep their marks of a clean stop.
-pub fn require_known(opened: &OpenedDirs, node: i32, image: &Image) -> Result<(), StartError> {
+pub fn require_known(
+    opened: &OpenedDirs,
+    os: &Os,
+    node: i32,
+    metadata: &dyn MetadataStore,
+) -> Result<(), StartError> {
+    let (image, Some(first)) = (metadata.image(), opened.dirs.first()) else { return Ok(()) };
     let is_own = |id: &TopicId| opened.dir_ids.contains(id);
-    if image.broker(node).is_some_and(|it| it.log_dirs.is_empty() || it.log_dirs.iter().any(is_own))
-    {
+    let knows_dirs = image
+        .broker(node)
+        .is_some_and(|it| it.log_dirs.is_empty() || it.log_dirs.iter().any(is_own));
+    let is_behind = Memory::read(os.disk.clone(), first.folder())?.committed() > metadata.applied();
+    if knows_dirs && !is_behind {
         return Ok(());
     }
-    let (mut holder, mut partitions) = (None, 0);
+    let (mut holder, mut partitions, mut knows_any) = (None, 0, false);
     for dir in &opened.dirs {
         for name in dir.names()?.into_iter().filter(|name| *name != metadata_partition()) {
-            if image.topic(&name.topic).is_some() {
-                return Ok(());
+            match image.topic(&name.topic) {
+                Some(_) => knows_any = true,
+                None => (holder, partitions) = (Some(dir), partitions + 1),
             }
-            (holder, partitions) = (Some(dir), partitions + 1);
         }
     }
-    let Some(holder) = holder else { return Ok(()) };
+    let Some(holder) = holder.filter(|_| is_behind || !knows_any) else { return Ok(()) };
     opened.dirs.iter().for_each(|dir| dir.restore_clean_shutdown());
-    Err(IdentityError::Unknown { folder: holder.folder().into(), partitions }.into())
+    let memory = knows_dirs.then(|| first.folder().join(METADATA_COMMITTED));
+    Err(IdentityError::Unknown { folder: holder.folder().into(), partitions, memory }.into())
 }
 
 /// Refuses directories with partitions but without a metadata log.

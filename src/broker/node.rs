@@ -131,7 +131,7 @@ impl Node {
     }
 
     /// Like [`Node::apply_metadata`]. Blocking.
-    pub fn apply_metadata_now(&self) {
+    pub fn apply_metadata_now(self: &Arc<Node>) {
         let newest = || {
             let image = self.image();
             self.partitions.set_cordoned(&effective_config(&self.config, &image), &image);
@@ -140,9 +140,15 @@ impl Node {
         };
         let changes = self.partitions.apply_image(newest, self.now().0);
         if let Some(cluster) = &self.cluster {
-            let follows = |change: &RoleChange| change.transition == Transition::Follows;
-            let followed = changes.roles.iter().filter(|change| follows(change));
-            cluster.follow(followed.map(|change| &change.partition));
+            let those = |transition| {
+                let changed = changes.roles.iter().filter(move |it| it.transition == transition);
+                changed.map(|change: &RoleChange| &change.partition)
+            };
+            if !changes.roles.is_empty() {
+                cluster.remember_metadata();
+            }
+            cluster.follow(those(Transition::Follows));
+            cluster.compare(self, those(Transition::Compares).cloned().collect());
         }
         let groups_loaded = self.groups.follow_leadership();
         self.transactions.follow_leadership(&self.groups, groups_loaded);

@@ -132,7 +132,7 @@ impl Broker {
         });
         let opened = wait_for(opened).await?;
         if let Some(observer) = &observer {
-            log_dirs::require_known(&opened, config.node_id, &observer.image())?;
+            log_dirs::require_known(&opened, &os, config.node_id, &**observer)?;
         }
         let OpenedDirs { dirs, dir_ids, unopened_dirs, cluster_id, store: own_store } = opened;
         let own_store = own_store.map(Arc::new);

@@ -45,6 +45,9 @@ pub enum ClusterCommand {
     },
     /// Registers a controller.
     RegisterController(ControllerRegistrationRequest),
+    UnregisterController {
+        id: i32,
+    },
     /// A leader changes the in-sync replicas of its partitions.
     AlterIsr(AlterPartitionRequest),
     /// A broker reports the log directories of its replicas.
@@ -111,6 +114,9 @@ impl ClusterCommand {
             ClusterCommand::Unregister { id } => done(registrations::unregister(image, *id)?),
             ClusterCommand::RegisterController(request) => {
                 done(vec![controllers::register(image, request)?.into()])
+            }
+            ClusterCommand::UnregisterController { id } => {
+                done(vec![controllers::unregister(image, *id)?.into()])
             }
             ClusterCommand::AlterIsr(request) => {
                 let (response, records) = isr::alter_isr(image, request)?;

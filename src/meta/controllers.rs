@@ -2,12 +2,16 @@
 
 use super::command::{Refused, refuse};
 use super::image::Image;
-use super::records::nodes::{ControllerEndpoint, ControllerFeature, RegisterControllerRecord};
+use super::records::nodes::{
+    ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
+};
 use crate::base::ErrorCode;
 use crate::wire::controller_registration::ControllerRegistrationRequest;
 
 /// The metadata.version that introduced the record (3.7-IV0).
 const REGISTRATIONS: i16 = 15;
+/// The metadata.version that can remove it.
+const REMOVALS: i16 = 33;
 
 impl Image {
     /// Whether the metadata has room for the registrations of controllers.
@@ -51,4 +55,22 @@ pub(super) fn register(
         features: features.collect(),
         ..Default::default()
     })
+}
+
+/// Removes the registration of a controller.
+///
+/// # Errors
+/// UNSUPPORTED_VERSION if metadata.version is too low; CONTROLLER_ID_NOT_REGISTERED.
+pub(super) fn unregister(image: &Image, id: i32) -> Result<UnregisterControllerRecord, Refused> {
+    if image.metadata_version() < REMOVALS {
+        let message = format!("unregistering a controller needs metadata.version {REMOVALS}");
+        return refuse(ErrorCode::UnsupportedVersion, message);
+    }
+    match image.controller(id) {
+        Some(_) => Ok(UnregisterControllerRecord { controller_id: id, ..Default::default() }),
+        None => refuse(
+            ErrorCode::ControllerIdNotRegistered,
+            format!("controller {id} is not registered"),
+        ),
+    }
 }

@@ -4,7 +4,7 @@ use super::MetadataRecord;
 use super::command::Refused;
 use super::image::{Image, Topic};
 use super::partitions;
-use super::registrations::{Change, change_partition, default_dir, may_lead, registered};
+use super::registrations::{Change, LOST, change_partition, default_dir, may_lead, registered};
 use super::transition::{Rules, Transition};
 use crate::base::{ErrorCode, TopicId};
 use crate::wire::assign_replicas_to_dirs::{
@@ -77,7 +77,9 @@ fn assign_one(
     partitions::apply(&mut assigned, &record);
     let mut records = vec![record.into()];
     if !is_online {
-        let change = Change { removed: Some(broker), ..Change::default() };
+        // A lost replica begins anew, which it may only do once it is not eligible.
+        let lost = (dir == LOST).then_some(broker);
+        let change = Change { removed: Some(broker), lost, ..Change::default() };
         records.extend(change_partition(image, topic, &assigned, &change));
     }
     Ok(records)

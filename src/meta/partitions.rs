@@ -44,6 +44,11 @@ pub(super) fn apply(partition: &mut PartitionRecord, change: &PartitionChangeRec
             to.clone_from(from);
         }
     };
+    // The controller returns a partition to its last known leader without being asked.
+    let known = [&partition.eligible_leader_replicas, &partition.last_known_elr];
+    let is_outsider = change.leader >= 0
+        && !partition.isr.contains(&change.leader)
+        && known.iter().copied().flatten().all(|ids| !ids.contains(&change.leader));
     set(&mut partition.isr, &change.isr);
     set(&mut partition.replicas, &change.replicas);
     set(&mut partition.removing_replicas, &change.removing_replicas);
@@ -66,15 +71,15 @@ pub(super) fn apply(partition: &mut PartitionRecord, change: &PartitionChangeRec
     if change.leader_recovery_state >= 0 {
         partition.leader_recovery_state = change.leader_recovery_state;
     }
-    if change.leader >= 0 && partition.leader_recovery_state == RECOVERING {
+    if is_outsider && partition.leader_recovery_state == RECOVERING {
         let epoch = partition.leader_epoch.to_be_bytes();
         partition.unknown_tags.set_klog(Bytes::copy_from_slice(&epoch));
     }
     partition.partition_epoch += 1;
 }
 
-/// The leader epoch of the last unclean election. klog's snapshots keep it in klog's own tag; those of
-/// Apache Kafka forget it.
+/// The leader epoch of the last unclean election that an operator has allowed. klog's snapshots keep it
+/// in klog's own tag; those of Apache Kafka forget it.
 pub fn last_unclean_epoch(partition: &PartitionRecord) -> Option<i32> {
     partition.unknown_tags.klog()?.first_chunk().copied().map(i32::from_be_bytes)
 }

@@ -21,7 +21,7 @@ const fn reserved(number: u8) -> TopicId {
 
 /// The replica's directory is not known yet: its broker will choose one.
 pub(super) const UNASSIGNED: TopicId = reserved(1);
-const LOST: TopicId = reserved(2);
+pub(super) const LOST: TopicId = reserved(2);
 const RESERVED_IDS: u8 = 100;
 
 /// A broker asks to join the cluster.

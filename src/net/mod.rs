@@ -17,6 +17,7 @@ mod connection_limits;
 mod file_descriptors;
 mod frame;
 mod listener;
+mod local_host;
 mod log_rate_limiter;
 mod memory_pool;
 mod oauth;
@@ -39,6 +40,7 @@ pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use listener::{BindError, Listener, ListenerName};
+pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use memory_pool::{MemoryPool, PooledBytes};
 pub use oauth::{

@@ -136,11 +136,11 @@ impl JoinableCluster {
         Ok(())
     }
 
-    /// Reserves an id for a new node.
+    /// Reserves an id for a new node. If the node is killed now, it finds the id by its address.
     ///
     /// # Errors
     /// The connection broke.
-    pub async fn reserve_id(&self) -> Result<i32, ConnectionError> {
+    pub async fn reserve_id(&self, own: &Address) -> Result<i32, ConnectionError> {
         let os = Os::real();
         // The cluster's metadata show the broker with this name, and its id.
         let marker = format!("{RESERVATION_RACK}{}", TopicId(os.random_id()));
@@ -151,8 +151,12 @@ impl JoinableCluster {
             ..Default::default()
         };
         // A node that is asked names only brokers with the listener that it is asked on.
-        let listener =
-            |name: &String| Listener { name: name.as_str().into(), port: 1, ..Default::default() };
+        let listener = |name: &String| Listener {
+            name: name.as_str().into(),
+            host: own.host.as_str().into(),
+            port: own.port,
+            ..Default::default()
+        };
         let request = BrokerRegistrationRequest {
             broker_id: -1,
             cluster_id: self.cluster_id.clone(),

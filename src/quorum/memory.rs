@@ -1,5 +1,6 @@
-//! A controller remembers two things beside its log: how far the log was committed, and that it began
-//! without one. The files are in the log directory, so that they outlive a removed metadata log.
+//! A node remembers two things beside the metadata log: how far the log was committed, and that it began
+//! without one. The files are in the log directory, so that they outlive a removed metadata log. The
+//! first one also holds the time of its own creation, which a copy does not keep.
 
 use std::io::{ErrorKind, IoSlice};
 use std::path::{Path, PathBuf};
@@ -15,6 +16,7 @@ pub struct Memory {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
     committed: Offset,
+    is_copy: bool,
     file: Option<Arc<dyn DiskFile>>,
 }
 
@@ -26,32 +28,59 @@ impl Memory {
     pub fn read(disk: Arc<dyn Disk>, dir: &Path) -> Result<Memory, StorageError> {
         let path = dir.join(METADATA_COMMITTED);
         let text = disk.read(&path).map_err(StorageError::at("read", &path))?;
-        let number = text.and_then(|text| str::from_utf8(&text).ok()?.trim().parse().ok());
-        let committed = number.and_then(Offset::from_wire).unwrap_or_default();
-        Ok(Memory { disk, dir: dir.into(), committed, file: None })
+        let text = String::from_utf8(text.unwrap_or_default()).unwrap_or_default();
+        let mut numbers = text.split_whitespace().map_while(|word| word.parse::<i64>().ok());
+        let committed = numbers.next().and_then(Offset::from_wire).unwrap_or_default();
+        let times = numbers.next().zip(disk.created(&path));
+        let is_copy = times.is_some_and(|(noted, created)| noted != created.0);
+        Ok(Memory { disk, dir: dir.into(), committed, is_copy, file: None })
     }
 
     pub fn committed(&self) -> Offset {
         self.committed
     }
 
+    /// Whether the directory is a copy, which no leader has confirmed yet.
+    pub fn is_copy(&self) -> bool {
+        self.is_copy
+    }
+
     /// Notes a high watermark, without a sync: an older offset is also true, and so a failed write
     /// does no harm.
     pub fn commit(&mut self, end: Offset) {
-        if end <= self.committed {
-            return;
+        if end > self.committed {
+            self.committed = end;
+            self.write();
         }
-        self.committed = end;
-        let text = format!("{:020}\n", end.get());
-        let written = match &self.file {
-            Some(file) => file.write_all_at(&mut [IoSlice::new(text.as_bytes())], 0),
-            None => {
-                let created = self.disk.write(&self.dir.join(METADATA_COMMITTED), text.as_bytes());
-                created.map(|file| self.file = Some(file))
+    }
+
+    /// Notes that the log has all committed records, also if it is a copy.
+    pub fn confirm(&mut self) {
+        if std::mem::take(&mut self.is_copy) {
+            self.file = None;
+            self.write();
+        }
+    }
+
+    fn write(&mut self) {
+        let (path, offset) = (self.dir.join(METADATA_COMMITTED), self.committed.get());
+        let mut text = format!("{offset:020}\n");
+        let opened = self.file.take().map(Ok).unwrap_or_else(|| {
+            let file = self.disk.open(&path, OpenMode::Create)?;
+            // An unconfirmed copy keeps the old time for the next start.
+            if let Some(created) = self.disk.created(&path).filter(|_| !self.is_copy) {
+                text += &format!("{:020}\n", created.0);
             }
-        };
-        if let Err(error) = written {
-            tracing::debug!(%error, "cannot note how far the metadata log is committed");
+            Ok(file)
+        });
+        let written = opened.and_then(|file: Arc<dyn DiskFile>| {
+            file.write_all_at(&mut [IoSlice::new(text.as_bytes())], 0).map(|()| file)
+        });
+        match written {
+            Ok(file) => self.file = Some(file),
+            Err(error) => {
+                tracing::debug!(%error, "cannot note how far the metadata log is committed")
+            }
         }
     }
 

@@ -30,7 +30,7 @@ pub use controller_store::{Arrival, ControllerStore, QuorumSettings, QuorumView,
 pub use first_users::{FirstUsersError, add_first_users};
 pub use format::{NewNode, format, format_with};
 pub use join::{JoinError, JoinLinks, JoinableCluster, find_cluster};
-pub use memory::{has_no_metadata, is_rejoining};
+pub use memory::{Memory, has_no_metadata, is_rejoining};
 pub use observer::find_cluster_id;
 pub use observer::{
     ControllerError, ControllerLink, ControllerRequest, Leader, Observer, ObserverSettings,

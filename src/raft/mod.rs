@@ -16,6 +16,7 @@
 //! API versions, and one copy per API of what all responses share.
 
 mod connections;
+mod doubt;
 mod leader;
 mod log_summary;
 mod messages;
@@ -56,6 +57,7 @@ use crate::base::{ErrorCode, LeaderEpoch, Offset};
 use crate::os::sim::Rng;
 use crate::record::control::{ControlRecord, Voter};
 use connections::Connections;
+use doubt::Doubt;
 
 /// The configuration of a node.
 #[derive(Clone, Debug)]
@@ -175,7 +177,8 @@ pub enum Effect {
     HighWatermark(Offset),
     /// The role, the leader or the epoch has changed.
     RoleChanged(Status),
-    /// The node has copied all committed records: forget [`Stored::is_rejoining`].
+    /// The node has copied all committed records: forget [`Stored::is_rejoining`] and
+    /// [`Stored::is_copy`].
     Rejoined,
     /// Stop the process: the quorum has lost records that this node knows as committed.
     Halt { committed: Offset, common: Offset },
@@ -212,6 +215,8 @@ pub struct Stored {
     /// The node began with an empty log in a quorum that had records. It may have lost votes and
     /// records with an earlier disk, so it neither votes nor stands.
     pub is_rejoining: bool,
+    /// The disk may be restored from an older copy.
+    pub is_copy: bool,
 }
 
 /// One node of the quorum.
@@ -231,6 +236,7 @@ pub struct Raft {
     /// The high watermark before the start.
     committed_before: Offset,
     is_rejoining: bool,
+    doubt: Option<Doubt>,
     /// Whether this process was a voter. After its removal it does not join again by itself.
     was_voter: bool,
     connections: Connections,
@@ -252,7 +258,7 @@ pub struct Raft {
 impl Raft {
     /// A node that starts at `now`. The first step has to follow at once.
     pub fn new(settings: Settings, stored: Stored, seed: u64, now: i64) -> Raft {
-        let Stored { election, log, voters, committed, is_rejoining } = stored;
+        let Stored { election, log, voters, committed, is_rejoining, is_copy } = stored;
         let own = voters::key(&settings.own);
         let connections = Connections::new(settings.request_timeout_ms, settings.retry_backoff_ms);
         let saved = election.unwrap_or_default();
@@ -266,6 +272,7 @@ impl Raft {
             high_watermark: log.start(),
             committed_before: committed.min(log.end()),
             is_rejoining,
+            doubt: is_copy.then(Doubt::default),
             was_voter: false,
             log,
             voters,
@@ -367,6 +374,13 @@ impl Raft {
     /// See [`Stored::is_rejoining`].
     pub fn is_rejoining(&self) -> bool {
         self.is_rejoining
+    }
+
+    /// Notes that this node has all committed records.
+    fn rejoin(&mut self) {
+        if std::mem::take(&mut self.is_rejoining) | self.doubt.take().is_some() {
+            self.effects.push(Effect::Rejoined);
+        }
     }
 
     /// The end of the records that this node must never remove.

@@ -57,6 +57,9 @@ impl Raft {
         if !is_possible || vote.candidate.id == self.own.id {
             return self.effects.push(Effect::HangUp(caller));
         }
+        if let Some(doubt) = &mut self.doubt {
+            doubt.hear(vote);
+        }
         let refused = Body::Vote { granted: false };
         if vote.epoch < self.election.epoch {
             return self.respond(caller, ErrorCode::FencedLeaderEpoch, refused, None);
@@ -89,7 +92,8 @@ impl Raft {
     /// A candidate that is no voter as far as this node knows may get the vote: this node's log may
     /// lack the newest voters.
     fn grants(&self, vote: &Vote) -> bool {
-        if self.is_rejoining || vote.last < self.log.last() {
+        let may_elect = self.may_elect(vote.last, (!vote.pre_vote).then_some(vote.epoch));
+        if self.is_rejoining || !may_elect || vote.last < self.log.last() {
             return false;
         }
         let has_voted_for_another =

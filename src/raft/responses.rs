@@ -119,9 +119,8 @@ impl Raft {
                         follower.update_voter_at = self.now + self.settings.fetch_timeout_ms / 2;
                     }
                 }
-                let has_all = high_watermark.is_some_and(|end| self.log.flushed() >= end);
-                if has_all && std::mem::take(&mut self.is_rejoining) {
-                    self.effects.push(Effect::Rejoined);
+                if high_watermark.is_some_and(|end| self.log.flushed() >= end) {
+                    self.rejoin();
                 }
                 if records.is_empty() {
                     self.commit(known);

@@ -63,7 +63,7 @@ impl Raft {
     fn work_prospective(&mut self) -> bool {
         let Role::Prospective(nominee) = &self.role else { return false };
         let (is_lost, ends_at) = (nominee.tally.is_lost(), nominee.ends_at);
-        if nominee.tally.is_won() {
+        if nominee.tally.is_won() && self.may_elect(self.claimed_end(), None) {
             self.become_candidate();
         } else if is_lost || self.is_due(ends_at) {
             if !is_lost {
@@ -80,7 +80,7 @@ impl Raft {
     fn work_candidate(&mut self) -> bool {
         let Role::Candidate(nominee) = &self.role else { return false };
         let (is_lost, ends_at) = (nominee.tally.is_lost(), nominee.ends_at);
-        if nominee.tally.is_won() {
+        if nominee.tally.is_won() && self.may_elect(self.claimed_end(), Some(self.election.epoch)) {
             let granting = nominee.tally.granting();
             self.become_leader(&granting);
         } else if self.is_due(ends_at) && !self.is_stopping {

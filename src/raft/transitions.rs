@@ -147,6 +147,7 @@ impl Raft {
         self.save(ElectionState { epoch, leader: Some(self.own.id), voted: None });
         self.leader_endpoints = Arc::new(self.settings.own.endpoints.clone());
         self.change_role(Role::Leader(Leader::new(self.log.end(), self.now)));
+        self.rejoin();
         let first = self.first_records(granting);
         self.effects.push(Effect::AppendControl(first));
     }

@@ -8,6 +8,7 @@
 
 mod append;
 mod assignment;
+mod comparison;
 mod follower;
 mod future;
 mod isr_change;
@@ -18,6 +19,7 @@ mod tests;
 
 pub use append::AppendError;
 pub use assignment::Assignment;
+pub use comparison::{Compared, Comparison};
 pub use follower::{Applied, ApplyError, FetchPosition, LeaderData};
 pub use future::{CopyStep, FutureReplica, LogBounds};
 pub use isr_change::{IsrAnswer, IsrChange};
@@ -34,12 +36,17 @@ pub struct Replica {
     id: i32,
     pub log: Log,
     role: Role,
+    /// See [`Replica::doubt`].
+    is_doubted: bool,
+    /// The election that takes effect after a [`Comparison`].
+    elected: Option<Assignment>,
+    compared_in: Option<LeaderEpoch>,
 }
 
 #[derive(Debug)]
 pub enum Role {
     Leader(Leader),
-    /// Follows `leader`; -1 while there is none.
+    /// Follows `leader`: -1 while there is none, and this broker during a [`Comparison`].
     Follower {
         leader: i32,
         epoch: LeaderEpoch,
@@ -56,6 +63,8 @@ pub enum Transition {
     Leads,
     /// This broker follows another leader, or the same one in a new epoch.
     Follows,
+    /// This broker is elected, and leads after a [`Comparison`] with the other replicas.
+    Compares,
 }
 
 impl Replica {
@@ -66,7 +75,7 @@ impl Replica {
     pub fn new(id: i32, log: Log) -> Replica {
         let role =
             Role::Follower { leader: -1, epoch: LeaderEpoch::ZERO, partition_epoch: i32::MIN };
-        Replica { id, log, role }
+        Replica { id, log, role, is_doubted: false, elected: None, compared_in: None }
     }
 
     /// The id of this broker.
@@ -110,7 +119,9 @@ impl Replica {
         }
         let is_new_epoch =
             new.leader_epoch > self.leader_epoch() || self.partition_epoch() == i32::MIN;
-        if new.leader == self.id {
+        self.elected = self.has_to_compare(new).then(|| new.clone());
+        self.is_doubted &= new.leader == self.id || new.leader < 0 || !new.isr.contains(&self.id);
+        if new.leader == self.id && self.elected.is_none() {
             let known = match &mut self.role {
                 Role::Leader(leader) if !is_new_epoch => {
                     leader.update(new);
@@ -145,7 +156,11 @@ impl Replica {
             partition_epoch: new.partition_epoch,
         };
         let changed = is_new_epoch || was != Some(leader);
-        Ok(if changed { Transition::Follows } else { Transition::None })
+        Ok(match changed {
+            true if leader == self.id => Transition::Compares,
+            true => Transition::Follows,
+            false => Transition::None,
+        })
     }
 
     /// Raises the high watermark as far as the followers allow. Returns whether it rose.

@@ -92,6 +92,7 @@ pub mod sasl_handshake;
 pub mod sync_group;
 pub mod txn_offset_commit;
 pub mod unregister_broker;
+pub mod unregister_controller;
 pub mod update_features;
 pub mod update_raft_voter;
 pub mod vote;
@@ -188,6 +189,7 @@ macro_rules! for_every_request {
             $crate::wire::sync_group::SyncGroupRequest,
             $crate::wire::txn_offset_commit::TxnOffsetCommitRequest,
             $crate::wire::unregister_broker::UnregisterBrokerRequest,
+            $crate::wire::unregister_controller::UnregisterControllerRequest,
             $crate::wire::update_features::UpdateFeaturesRequest,
             $crate::wire::update_raft_voter::UpdateRaftVoterRequest,
             $crate::wire::vote::VoteRequest,

@@ -19,6 +19,8 @@ pub mod listening;
 pub mod loads;
 pub mod local_cluster;
 pub mod offsets;
+#[cfg(feature = "ci")]
+pub mod operators;
 pub mod peers;
 pub mod ports;
 pub mod process;

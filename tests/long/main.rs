@@ -5,6 +5,7 @@ mod failover;
 mod matrix;
 mod mixed;
 mod noisy_neighbours;
+mod operators;
 mod quorum_failover;
 mod soak;
 mod soak_clients;

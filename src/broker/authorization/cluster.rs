@@ -7,7 +7,7 @@ use bytestring::ByteString;
 use super::rights::{
     ALTER_LOG_DIRS, ALTER_QUOTAS, ALTER_USERS, BE_A_NODE, CHANGE_VOTERS, CREATE_ACLS, DELETE_ACLS,
     DESCRIBE_ACLS, DESCRIBE_LOG_DIRS, DESCRIBE_QUORUM, DESCRIBE_QUOTAS, DESCRIBE_USERS,
-    ELECT_LEADERS, LIST_CONFIGS, LIST_REASSIGNMENTS, REASSIGN, REPLICATE, UNREGISTER_BROKER,
+    ELECT_LEADERS, LIST_CONFIGS, LIST_REASSIGNMENTS, REASSIGN, REPLICATE, UNREGISTER_NODE,
     UPDATE_FEATURES,
 };
 use super::{Access, Checked, Guarded};
@@ -61,6 +61,9 @@ use crate::wire::list_partition_reassignments::{
 };
 use crate::wire::remove_raft_voter::{RemoveRaftVoterRequest, RemoveRaftVoterResponse};
 use crate::wire::unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse};
+use crate::wire::unregister_controller::{
+    UnregisterControllerRequest, UnregisterControllerResponse,
+};
 use crate::wire::update_features::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 use crate::wire::update_raft_voter::{UpdateRaftVoterRequest, UpdateRaftVoterResponse};
 use crate::wire::vote::{VoteRequest, VoteResponse};
@@ -91,7 +94,8 @@ cluster_requests! {
     AlterPartitionReassignmentsRequest => AlterPartitionReassignmentsResponse, REASSIGN;
     DescribeQuorumRequest => DescribeQuorumResponse, DESCRIBE_QUORUM;
     UpdateFeaturesRequest => UpdateFeaturesResponse, UPDATE_FEATURES;
-    UnregisterBrokerRequest => UnregisterBrokerResponse, UNREGISTER_BROKER;
+    UnregisterBrokerRequest => UnregisterBrokerResponse, UNREGISTER_NODE;
+    UnregisterControllerRequest => UnregisterControllerResponse, UNREGISTER_NODE;
     AddRaftVoterRequest => AddRaftVoterResponse, CHANGE_VOTERS;
     RemoveRaftVoterRequest => RemoveRaftVoterResponse, CHANGE_VOTERS;
     UpdateRaftVoterRequest => UpdateRaftVoterResponse, BE_A_NODE;

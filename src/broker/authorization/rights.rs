@@ -107,7 +107,7 @@ rights! {
     "ElectLeaders": ELECT_LEADERS = Alter Cluster;
     "DescribeQuorum": DESCRIBE_QUORUM = Describe Cluster;
     "UpdateFeatures": UPDATE_FEATURES = Alter Cluster;
-    "UnregisterBroker": UNREGISTER_BROKER = Alter Cluster;
+    "UnregisterBroker, UnregisterController": UNREGISTER_NODE = Alter Cluster;
     "AddRaftVoter, RemoveRaftVoter": CHANGE_VOTERS = Alter Cluster;
     // On a controller's listener. One of them is enough.
     "DescribeCluster (controller)": SEE_CONTROLLERS = Alter Cluster, FIND_CONTROLLERS = ClusterAction Cluster;

@@ -9,7 +9,7 @@ use crate::broker::partition::Partition;
 use crate::log;
 use crate::replica::{Applied, ApplyError, FetchPosition, LeaderData};
 use crate::wire::Records;
-use crate::wire::fetch::PartitionData;
+use crate::wire::fetch::{EpochEndOffset, PartitionData};
 
 /// The leader's answer for one partition.
 pub struct Fetched {
@@ -51,6 +51,17 @@ pub fn apply_all(
     fetched.into_iter().map(|one| (one.key, apply(context, one))).collect()
 }
 
+/// The part of a successful response that a replica needs.
+pub fn leader_data(data: PartitionData) -> LeaderData {
+    let EpochEndOffset { epoch, end_offset, .. } = data.diverging_epoch;
+    LeaderData {
+        high_watermark: data.high_watermark,
+        log_start: data.log_start_offset,
+        diverging: LeaderEpoch::from_wire(epoch).zip(Offset::from_wire(end_offset)),
+        records: data.records.map(Records::into_bytes).unwrap_or_default(),
+    }
+}
+
 fn apply(context: &ClusterContext, fetched: Fetched) -> Outcome {
     let Fetched { partition, position, data, .. } = fetched;
     match ErrorCode::from_wire(data.error_code) {
@@ -62,16 +73,8 @@ fn apply(context: &ClusterContext, fetched: Fetched) -> Outcome {
             return Outcome::Failed;
         }
     }
-    let diverging = &data.diverging_epoch;
-    let diverging =
-        LeaderEpoch::from_wire(diverging.epoch).zip(Offset::from_wire(diverging.end_offset));
-    let answer = LeaderData {
-        high_watermark: data.high_watermark,
-        log_start: data.log_start_offset,
-        diverging,
-        records: data.records.map(Records::into_bytes).unwrap_or_default(),
-    };
-    if let Some(diverging) = diverging {
+    let answer = leader_data(data);
+    if let Some(diverging) = answer.diverging {
         let cut = partition.replica().common_end(diverging);
         if !cuts::may_cut(context, &partition, &position, (cut, answer.high_watermark)) {
             return Outcome::Failed;

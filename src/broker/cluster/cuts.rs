@@ -1,6 +1,7 @@
 //! Guards the committed records of a follower. A leader that lacks some has lost them: it was restored
-//! from a backup, or elected uncleanly. The follower cuts them off only after such an election or if
-//! the topic allows one, and then keeps them in a stray folder. Otherwise it stops following.
+//! from a backup, or elected uncleanly. The follower cuts them off only if an operator has asked for
+//! that election or the topic allows it, and then keeps them in a stray folder. Otherwise it stops
+//! following.
 
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::ClusterContext;
-use crate::base::{Offset, quoted, with_causes};
+use crate::base::{Offset, Protection, quoted, with_causes};
 use crate::broker::partition::Partition;
 use crate::log::file_names::LOG_SUFFIX;
 use crate::log::{ReadError, StorageError, path_in};
@@ -34,13 +35,17 @@ pub fn may_cut(
         let log = &replica.log;
         (cut.max(log.start()), log.high_watermark(), log.config().compact)
     };
+    let (was_asked_for, is_allowed) = unclean_election(context, partition, position);
+    // After a crash, the stored high watermark is some seconds old.
+    let committed = if was_asked_for { position.offset } else { committed };
     // A leader that has copied a compacted log may know fewer epochs than its follower.
-    if cut >= committed || is_compacted && theirs >= committed.get() {
+    let is_harmless = cut >= committed || is_compacted && theirs >= committed.get();
+    if is_harmless || Protection::CommittedRecords.is_off() {
         return true;
     }
     let (id, epoch) = (&partition.id, position.leader_epoch.get());
     let is_news = || partition.refused_cut.swap(epoch, Ordering::Relaxed) != epoch;
-    if !is_allowed(context, partition, position) {
+    if !was_asked_for && !is_allowed {
         if is_news() {
             tracing::error!(
                 partition = %id,
@@ -55,7 +60,7 @@ pub fn may_cut(
         Ok(folder) => {
             tracing::warn!(
                 partition = %id,
-                "an unclean election has lost the committed records from offset {cut} to {committed}: `klog dump-segment --records {}` shows them",
+                "an unclean election has lost the records from offset {cut} to {committed}: `klog dump-segment --records {}` shows them",
                 quoted(path_in(&folder, cut.get(), LOG_SUFFIX))
             );
             true
@@ -69,12 +74,18 @@ pub fn may_cut(
     }
 }
 
-fn is_allowed(context: &ClusterContext, partition: &Partition, position: &FetchPosition) -> bool {
+/// Whether an operator has elected a leader uncleanly since this replica's last record, and whether the
+/// topic allows such elections.
+fn unclean_election(
+    context: &ClusterContext,
+    partition: &Partition,
+    position: &FetchPosition,
+) -> (bool, bool) {
     let image = context.store.image();
-    let Some(topic) = image.topic_by_id(partition.topic_id) else { return false };
+    let Some(topic) = image.topic_by_id(partition.topic_id) else { return (false, false) };
     let at = usize::try_from(partition.id.partition.get()).ok();
     let elected = at.and_then(|at| last_unclean_epoch(topic.partitions.get(at)?));
-    elected > position.last_epoch.map(|epoch| epoch.get()) || allows_unclean(&image, topic)
+    (elected > position.last_epoch.map(|epoch| epoch.get()), allows_unclean(&image, topic))
 }
 
 /// Copies the batches between two offsets into a new stray folder, durably.

@@ -30,8 +30,9 @@ impl Fetchers {
     /// Replicates a partition from its leader, with one of `count` fetchers. The fetcher of an
     /// earlier leader notices the change.
     pub fn follow(&self, partition: &Arc<Partition>, count: usize) {
+        let own = self.context.config.node_id;
         let leader = match partition.replica().role() {
-            Role::Follower { leader: leader @ 0.., .. } => *leader,
+            Role::Follower { leader: leader @ 0.., .. } if *leader != own => *leader,
             _ => return,
         };
         let mut hash = DefaultHasher::new();

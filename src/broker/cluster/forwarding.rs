@@ -22,8 +22,8 @@ use crate::wire::{Request, RequestHeader, SecretBytes, decode_client_id};
 /// The time for a request that waits for other brokers, as Kafka's tools allow it.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Kafka's `ApiKeys` with `forwardable`.
-pub const FORWARDED: [i16; 20] =
-    [19, 20, 30, 31, 33, 37, 38, 39, 40, 43, 44, 45, 46, 49, 51, 55, 57, 64, 80, 81];
+pub const FORWARDED: [i16; 21] =
+    [19, 20, 30, 31, 33, 37, 38, 39, 40, 43, 44, 45, 46, 49, 51, 55, 57, 64, 80, 81, 94];
 /// The resource type of a broker's log levels, which that broker changes itself.
 const BROKER_LOGGER: i8 = 8;
 

@@ -3,6 +3,7 @@
 //! of this.
 
 mod apply;
+mod comparisons;
 mod cuts;
 mod dir_assignments;
 mod fetch_session;
@@ -44,7 +45,7 @@ use super::partitions::{ControllerRequests, Partitions};
 use crate::config::BrokerConfig;
 use crate::net::{ConnectionSettings, ListenerName};
 use crate::os::Os;
-use crate::quorum::{ControllerLink, MetadataStore};
+use crate::quorum::{ControllerLink, Memory, MetadataStore};
 
 /// The longest wait until the controller has moved this broker's leaders away, as in Kafka.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(300);
@@ -214,6 +215,30 @@ impl Cluster {
         let config = effective_config(&self.context.config, &self.context.store.image());
         self.context.quotas.set_limits(&config);
         partitions.for_each(|partition| self.fetchers.follow(partition, config.replica_fetchers));
+    }
+
+    /// Notes how far a node without a metadata log has read it: controllers that know less at its next
+    /// start have lost their metadata. Blocking.
+    pub fn remember_metadata(&self) {
+        let ClusterContext { partitions, config, os, store, .. } = &*self.context;
+        let dir = partitions.dirs().first().filter(|_| config.cluster.is_some());
+        if let Some(mut memory) = dir.and_then(|it| Memory::read(os.disk.clone(), it.folder()).ok())
+        {
+            memory.commit(store.applied());
+        }
+    }
+
+    /// Lets elected replicas lead once they have compared their logs with the others.
+    pub fn compare(&self, node: &Arc<Node>, partitions: Vec<Arc<Partition>>) {
+        if !partitions.is_empty() {
+            let (context, node) = (self.context.clone(), node.clone());
+            let changed = move || {
+                let node = node.clone();
+                async move { node.apply_metadata().await }
+            };
+            let run = comparisons::run(context, partitions, changed);
+            tokio::spawn(self.context.stopping.clone().run_until_cancelled_owned(run));
+        }
     }
 
     /// Hands this broker's leaders over to other brokers. Followers are served meanwhile.

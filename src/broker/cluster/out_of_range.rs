@@ -13,6 +13,8 @@ use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOf
 const TIMEOUT: Duration = Duration::from_secs(30);
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
+/// The replica id with which a follower answers too.
+const DEBUGGING: i32 = -2;
 
 /// The leader has not told the bounds of its log, or the disk failed.
 #[derive(Debug)]
@@ -28,8 +30,9 @@ pub async fn reset(
     partition: &Arc<Partition>,
     position: &FetchPosition,
 ) -> Result<(), NotReset> {
-    let end = offset(context, connection, partition, position, LATEST).await;
-    let start = offset(context, connection, partition, position, EARLIEST).await;
+    let own = context.config.node_id;
+    let end = offset(own, connection, partition, position, LATEST).await;
+    let start = offset(own, connection, partition, position, EARLIEST).await;
     let (start, end) = match (start, end) {
         (Ok(Some(start)), Ok(Some(end))) => (start, end),
         (Err(error), _) | (_, Err(error)) => {
@@ -64,8 +67,20 @@ pub async fn reset(
     tokio::task::spawn_blocking(reset).await.unwrap_or(Err(NotReset))
 }
 
+/// The start of a log on a broker that need not lead.
+///
+/// # Errors
+/// The broker does not answer.
+pub async fn start_of_replica(
+    connection: &Arc<RequestConnection>,
+    partition: &Partition,
+    position: &FetchPosition,
+) -> Result<Option<Offset>, PeerError> {
+    offset(DEBUGGING, connection, partition, position, EARLIEST).await
+}
+
 async fn offset(
-    context: &ClusterContext,
+    replica_id: i32,
     connection: &Arc<RequestConnection>,
     partition: &Partition,
     position: &FetchPosition,
@@ -82,11 +97,7 @@ async fn offset(
         partitions: vec![wanted],
         ..Default::default()
     };
-    let request = ListOffsetsRequest {
-        replica_id: context.config.node_id,
-        topics: vec![topic],
-        ..Default::default()
-    };
+    let request = ListOffsetsRequest { replica_id, topics: vec![topic], ..Default::default() };
     let response = connection.call(&request, TIMEOUT).await?;
     let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
     let found = found.filter(|found| ErrorCode::from_wire(found.error_code) == ErrorCode::None);

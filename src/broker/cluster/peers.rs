@@ -84,11 +84,16 @@ impl Peers {
         Ok(opened)
     }
 
-    /// A broker's `host:port` for other brokers.
+    /// An unfenced broker's `host:port` for other brokers.
     pub fn address(&self, broker: i32) -> Option<String> {
+        let is_fenced = self.store.image().broker(broker)?.fenced;
+        self.registered_address(broker).filter(|_| !is_fenced)
+    }
+
+    /// The same for a broker that may be fenced.
+    pub fn registered_address(&self, broker: i32) -> Option<String> {
         let image = self.store.image();
-        let found = image.brokers().find(|known| known.broker_id == broker && !known.fenced)?;
-        let at = endpoint(found, &self.listener)?;
+        let at = endpoint(image.broker(broker)?, &self.listener)?;
         Some(match at.host.contains(':') {
             true => format!("[{}]:{}", at.host, at.port),
             false => format!("{}:{}", at.host, at.port),

@@ -13,14 +13,13 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::QuorumPlace;
 use super::lobby::{Called, Lobby};
-use super::quorum_place::is_elsewhere;
-use crate::base::TopicId;
+use crate::base::{Protection, TopicId};
 use crate::broker::authentication::SaslListeners;
 use crate::broker::waiting::Waiting;
 use crate::config::{BrokerConfig, Listener as Address};
 use crate::log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use crate::log::{MetaPropertiesFile, partition_of, read_meta_properties};
-use crate::net::Listener;
+use crate::net::{Listener, is_local_host};
 use crate::os::Os;
 use crate::quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
 
@@ -45,9 +44,14 @@ pub enum IdentityError {
     )]
     OtherCluster { folder: PathBuf, own: String, address: String, other: String },
     #[error(
-        "the controllers know neither this node nor any of the {partitions} partitions in {folder}: they have lost their metadata", folder = folder.display()
+        "the controllers do not know {partitions} of the partitions in {folder}: they have lost their metadata", folder = folder.display()
     )]
-    Unknown { folder: PathBuf, partitions: usize },
+    Unknown {
+        folder: PathBuf,
+        partitions: usize,
+        /// The file that shows the loss, if the controllers know this node.
+        memory: Option<PathBuf>,
+    },
 }
 
 /// The directories of a controller without metadata.
@@ -135,6 +139,7 @@ impl QuorumPlace {
         let mut lobby = Lobby::open(config, os, listeners, blank.says());
         let (arrival, cluster_id) = match self.has_others() {
             true => self.ask_others(config, &blank, waiting).await,
+            false if Protection::Listening.is_off() => (Arrival::Founds, None),
             false => self.listen(config, &mut lobby, timeout, waiting).await?,
         };
         // With its earlier disk, this voter may have helped to replace a leader that does not know it
@@ -246,7 +251,8 @@ fn decide(part: Part, own: Option<&str>, heard: &[&Heard]) -> Option<(Arrival, O
         // Between two clusters, the operator has to choose.
         return clusters.all(|other| other == id).then(|| (Arrival::Rejoins, Some(id.to_owned())));
     }
-    if part == Part::None || !heard.iter().all(|heard| matches!(heard, Heard::Empty(_))) {
+    let are_all_empty = heard.iter().all(|heard| matches!(heard, Heard::Empty(_)));
+    if part == Part::None || !are_all_empty && !Protection::Founding.is_off() {
         return None;
     }
     let agreed = heard.iter().find_map(|heard| heard.cluster_id()).or(own);
@@ -257,7 +263,9 @@ fn decide(part: Part, own: Option<&str>, heard: &[&Heard]) -> Option<(Arrival, O
 async fn require_no_other(config: &BrokerConfig) -> Result<(), IdentityError> {
     let own_ports = &config.quorum.closed_ports;
     for (host, port) in &config.quorum.servers {
-        if !own_ports.is_empty() && !own_ports.contains(port) || is_elsewhere(host).await {
+        if !own_ports.is_empty() && !own_ports.contains(port)
+            || is_local_host(host).await == Some(false)
+        {
             return Err(IdentityError::NoListener(Address::plaintext(host, *port).address()));
         }
     }

@@ -37,6 +37,10 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
         };
         let joining = Joining { broker, previous_epoch, has_session, least_free_id };
         match controller.submit(ClusterCommand::Join(Box::new(joining))).await {
+            // The node has only reserved an id.
+            Ok(ClusterAnswer::BrokerEpoch(broker_epoch)) if id < 0 => {
+                BrokerRegistrationResponse { broker_epoch, ..Default::default() }
+            }
             Ok(ClusterAnswer::BrokerEpoch(broker_epoch)) => {
                 tracing::info!(broker = id, epoch = broker_epoch, "registered a broker");
                 if is_new && image.topics().any(|topic| !topic.name.is_internal()) {

@@ -1,10 +1,13 @@
 //! DescribeCluster (key 60), v0 to v2, on a controllers' listener: the cluster's id and its
 //! controllers (endpoint type 2, KIP-919).
 
+use std::collections::BTreeMap;
+
 use super::Controller;
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::meta::records::nodes::ControllerEndpoint;
 use crate::quorum::CONTROLLERS;
 use crate::raft::Endpoints;
 use crate::wire::UnknownTags;
@@ -27,7 +30,15 @@ pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterRespon
             };
         };
         let quorum = controller.store.describe().await.unwrap_or_default();
-        let nodes = quorum.nodes.iter().filter_map(|node| address(controller, node));
+        // Registered controllers need not be voters.
+        let endpoint =
+            |at: &ControllerEndpoint| (at.name.to_string(), at.host.to_string(), at.port);
+        let image = node.image();
+        let registered = image
+            .controllers()
+            .map(|it| (it.controller_id, it.end_points.iter().map(endpoint).collect()));
+        let all: BTreeMap<i32, Endpoints> = registered.chain(quorum.nodes).collect();
+        let nodes = all.into_iter().filter_map(|node| address(controller, &node));
         DescribeClusterResponse {
             endpoint_type: CONTROLLERS,
             cluster_id: controller.cluster_id.as_str().into(),

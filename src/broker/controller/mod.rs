@@ -19,6 +19,7 @@ mod quorum_api;
 mod quorum_place;
 mod served;
 mod unregister_broker;
+mod unregister_controller;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -1,13 +1,13 @@
 //! This node's place in the quorum of controllers, from its configuration.
 
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 
 use super::endpoint;
 use crate::base::{BrokerId, TopicId};
 use crate::broker::node_links::NodeLinks;
 use crate::config::{BrokerConfig, Listener};
 use crate::meta::records::nodes::BrokerEndpoint;
-use crate::net::ConnectionSettings;
+use crate::net::{ConnectionSettings, is_local_host};
 use crate::quorum::{Arrival, QuorumSettings};
 
 #[derive(Clone, Debug, Default)]
@@ -99,18 +99,9 @@ impl QuorumPlace {
 
 /// Whether connections to `host` reach a socket of this machine that is bound to `bound`.
 async fn reaches(host: &str, bound: IpAddr) -> bool {
-    let is_bound = |at: SocketAddr| at.ip() == bound || bound.is_unspecified() && is_local(at);
+    if bound.is_unspecified() {
+        return is_local_host(host).await == Some(true);
+    }
     let found = tokio::net::lookup_host((host, 0)).await;
-    found.is_ok_and(|mut addresses| addresses.any(is_bound))
-}
-
-/// Whether `host` is known, and is another machine.
-pub(super) async fn is_elsewhere(host: &str) -> bool {
-    let found = tokio::net::lookup_host((host, 0)).await;
-    found.is_ok_and(|mut addresses| !addresses.any(is_local))
-}
-
-/// Only this machine's own addresses can be bound.
-fn is_local(address: SocketAddr) -> bool {
-    UdpSocket::bind(address).is_ok()
+    found.is_ok_and(|mut addresses| addresses.any(|at| at.ip() == bound))
 }

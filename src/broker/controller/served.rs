@@ -19,6 +19,7 @@ serve! { CONTROLLER_SERVED, controller;
     broker_heartbeat::BrokerHeartbeatRequest, 0..=2;
     controller_registration::ControllerRegistrationRequest, 0..=0;
     unregister_broker::UnregisterBrokerRequest, 0..=0;
+    unregister_controller::UnregisterControllerRequest, 0..=0;
     allocate_producer_ids::AllocateProducerIdsRequest, 0..=0;
     assign_replicas_to_dirs::AssignReplicasToDirsRequest, 0..=0;
 }

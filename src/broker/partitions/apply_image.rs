@@ -7,10 +7,12 @@ use std::sync::atomic::Ordering;
 
 use super::lost_replica::Loss;
 use super::{Partitions, Slot, TopicLogs, recovery_totals};
-use crate::base::{PartitionIndex, TopicId, TopicPartition, in_parallel, with_causes};
+use crate::base::{
+    LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
+};
 use crate::broker::partition::Partition;
 use crate::config::TopicConfig;
-use crate::log::OpenError;
+use crate::log::{OpenError, RecoveryReport};
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
 use crate::replica::{Assignment, Transition};
@@ -131,11 +133,15 @@ impl Partitions {
             self.open_one(image, partial.topic, *at, partial.config.clone())
         });
         let mut opened = opened.into_iter();
-        let mut changes = Vec::new();
+        let (mut changes, is_first_image) = (Vec::new(), before.brokers().len() == 0);
         for PartialTopic { topic, before, slots, .. } in partial {
             let slots: Vec<Slot> =
                 slots.into_iter().filter_map(|slot| slot.or_else(|| opened.next())).collect();
             let before = before.as_ref().map_or(&[][..], |before| &before.partitions);
+            if is_first_image && !Protection::Comparison.is_off() {
+                let online = slots.iter().filter_map(Slot::online);
+                online.for_each(|partition| partition.replica().doubt());
+            }
             changes.extend(self.assign(&slots, &topic.partitions, before));
             let (id, name) = (topic.id, topic.name.clone());
             let logs = Arc::new(TopicLogs { id, name: name.clone(), slots });
@@ -173,6 +179,16 @@ impl Partitions {
             }
         }
         changes
+    }
+
+    /// Lets a replica lead that has compared its log in this epoch. Blocking.
+    pub fn lead(&self, partition: &Partition, epoch: LeaderEpoch) {
+        let _no_other_change = self.applied.lock();
+        let elected = partition.replica().compared(epoch).filter(|_| !partition.is_deleted());
+        // Taking the directory offline has logged an error.
+        if elected.is_some_and(|it| partition.assign(&it, self.replication.now_ms()).is_ok()) {
+            self.replication.advance(partition, &mut partition.replica());
+        }
     }
 
     /// Tells the controller where a replica is, unless it knows.
@@ -290,6 +306,18 @@ impl Partitions {
             self.disk_full.lock().insert((topic.id, at), dir_at);
         }
         match opened {
+            // As a leader, this replica would make the others delete the same records.
+            Ok((log, RecoveryReport { missing_from: Some(_), .. }))
+                if self.is_expendable(record) =>
+            {
+                drop(log);
+                self.damaged.lock().insert((topic.id, at), dir_at);
+                self.open_one(image, topic, at, config)
+            }
+            Ok((_, RecoveryReport { missing_from: Some(_), .. })) if self.give_up(topic, at) => {
+                self.damaged.lock().insert((topic.id, at), dir_at);
+                Slot::Offline(Some(dir_at))
+            }
             Ok((mut log, recovered)) => {
                 if let Some(known) = &self.high_watermarks {
                     log.set_high_watermark(known.take(&partition));

@@ -3,7 +3,7 @@
 
 use super::Partitions;
 use super::folders::{LOST, is_reserved};
-use crate::base::TopicPartition;
+use crate::base::{Protection, TopicPartition};
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{Image, Topic, allows_unclean};
 
@@ -28,7 +28,7 @@ impl Partitions {
     ) -> Loss {
         let record = &topic.partitions[at];
         let was_known = self.lost.lock().remove(&(topic.id, at));
-        if !was_known && !self.has_lost_log(id, record) {
+        if !was_known && !self.has_lost_log(id, record) || Protection::LostReplicas.is_off() {
             return Loss::None;
         }
         if !self.may_replace_lost(image, topic, record) {

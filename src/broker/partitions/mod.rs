@@ -43,6 +43,15 @@ pub enum Slot {
     Offline(Option<usize>),
 }
 
+impl Slot {
+    fn online(&self) -> Option<&Arc<Partition>> {
+        match self {
+            Slot::Online(partition) => Some(partition),
+            Slot::Offline(_) | Slot::Remote => None,
+        }
+    }
+}
+
 #[derive(Debug)]
 pub struct TopicLogs {
     pub id: TopicId,
@@ -188,23 +197,14 @@ impl Partitions {
     /// The partition, if it is served.
     pub fn online_one(&self, id: &TopicPartition) -> Option<Arc<Partition>> {
         let topic = self.by_name.read().get(&id.topic)?.clone();
-        match topic.slots.get(usize::try_from(id.partition.get()).ok()?)? {
-            Slot::Online(partition) => Some(partition.clone()).filter(|it| !it.is_damaged()),
-            Slot::Offline(_) | Slot::Remote => None,
-        }
+        let slot = topic.slots.get(usize::try_from(id.partition.get()).ok()?)?;
+        slot.online().filter(|it| !it.is_damaged()).cloned()
     }
 
     /// The partitions with an open log, including those that damage took offline later.
     pub fn opened(&self) -> Vec<Arc<Partition>> {
         let topics = self.by_name.read();
-        topics
-            .values()
-            .flat_map(|topic| &topic.slots)
-            .filter_map(|slot| match slot {
-                Slot::Online(partition) => Some(partition.clone()),
-                Slot::Offline(_) | Slot::Remote => None,
-            })
-            .collect()
+        topics.values().flat_map(|topic| &topic.slots).filter_map(Slot::online).cloned().collect()
     }
 
     /// The cost of recovery so far.

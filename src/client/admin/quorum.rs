@@ -19,6 +19,7 @@ use crate::wire::describe_quorum::{
 };
 use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
 use crate::wire::unregister_broker::UnregisterBrokerRequest;
+use crate::wire::unregister_controller::UnregisterControllerRequest;
 
 /// The topic of the metadata log.
 const METADATA_TOPIC: &str = "__cluster_metadata";
@@ -152,6 +153,18 @@ impl Admin {
     pub async fn unregister_broker(&self, id: i32) -> Result<(), ClientError> {
         let request = UnregisterBrokerRequest { broker_id: id, ..Default::default() };
         let code = |response: &<UnregisterBrokerRequest as Request>::Response| {
+            (response.error_code, response.error_message.clone())
+        };
+        self.change_nodes(&request, code).await
+    }
+
+    /// Removes the registration of a controller that has left the cluster (KIP-1312).
+    ///
+    /// # Errors
+    /// As [`Self::add_voter`]; CONTROLLER_ID_NOT_REGISTERED.
+    pub async fn unregister_controller(&self, id: i32) -> Result<(), ClientError> {
+        let request = UnregisterControllerRequest { controller_id: id, ..Default::default() };
+        let code = |response: &<UnregisterControllerRequest as Request>::Response| {
             (response.error_code, response.error_message.clone())
         };
         self.change_nodes(&request, code).await

@@ -1,5 +1,6 @@
-//! Moves the replicas of partitions to other brokers (KIP-455).
+//! Moves the replicas of partitions to other brokers (KIP-455) and log directories (KIP-113).
 
+use super::super::handle::Purpose;
 use super::partitions::{PerPartition, partition_error};
 use super::{Admin, is_not_controller};
 use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
@@ -7,6 +8,9 @@ use crate::client::error::ClientError;
 use crate::wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
     ReassignableTopic,
+};
+use crate::wire::alter_replica_log_dirs::{
+    AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
 };
 
 /// New replicas of a partition.
@@ -19,6 +23,28 @@ pub struct ReplicaMove {
 }
 
 impl Admin {
+    /// Starts to move a broker's replica into another of its log directories.
+    /// [`Self::describe_log_dirs_of`] shows the copy as `future` until it is complete.
+    ///
+    /// # Errors
+    /// If the broker does not answer, or refuses.
+    pub async fn move_replica_to_dir(
+        &self,
+        broker: i32,
+        topic: &TopicName,
+        partition: i32,
+        path: &str,
+    ) -> Result<(), ClientError> {
+        let (name, partitions) = (topic.as_str().into(), vec![partition]);
+        let topics = vec![AlterReplicaLogDirTopic { name, partitions, ..Default::default() }];
+        let dirs = vec![AlterReplicaLogDir { path: path.into(), topics, ..Default::default() }];
+        let request = AlterReplicaLogDirsRequest { dirs, ..Default::default() };
+        let connection = self.client.broker(broker, Purpose::General).await?;
+        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let mut results = response.results.iter().flat_map(|topic| &topic.partitions);
+        results.try_for_each(|it| ClientError::check(it.error_code, None, || path.to_owned()))
+    }
+
     /// Starts to move partitions to other brokers. [`Self::list_reassignments`] lists those that still
     /// move.
     ///

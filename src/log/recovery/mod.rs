@@ -74,6 +74,8 @@ pub struct RecoveryReport {
     pub rebuilt: Vec<PathBuf>,
     /// Control batches among the verified ones.
     pub markers: u64,
+    /// The records from this offset up to the log start offset are gone, and no broker deleted them.
+    pub missing_from: Option<Offset>,
 }
 
 impl Log {
@@ -134,6 +136,10 @@ impl Log {
         }
         log.load_segments(&bases, recovery, &mut recovered)?;
         log.load_epochs(&mut recovered)?;
+        recovered.missing_from.take_if(|_| recovery.log_start >= log.start || bases.is_empty());
+        if let Some(from) = recovered.missing_from {
+            tracing::warn!(partition = %log.partition, %from, to = %log.start, "the first segments of the log are missing; `klog topics trim` deletes records on all replicas");
+        }
         log.load_producers()?;
         match log.unsynced_recovery_point(recovery, &recovered) {
             Some(point) => {

@@ -19,6 +19,10 @@ impl Log {
         let mut changed = false;
         let found = LeaderEpochs::load(path.clone(), &*disk)?;
         let newest = found.as_ref().and_then(|epochs| epochs.entries().last().copied());
+        // Each deletion cuts the epochs to the new start.
+        let oldest = found.as_ref().and_then(|epochs| epochs.entries().first());
+        recovered.missing_from =
+            oldest.map(|(_, start)| *start).filter(|start| *start < self.start);
         match found {
             Some(epochs) if self.epochs_match_batches(&epochs) => self.epochs = epochs,
             _ => {

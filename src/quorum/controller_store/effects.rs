@@ -87,7 +87,10 @@ impl Member {
             }
             Effect::Rejoined => {
                 self.memory.set_rejoining(false)?;
-                tracing::info!("copied the cluster's metadata from the active controller");
+                self.memory.confirm();
+                if self.raft.leader().is_none() {
+                    tracing::info!("copied the cluster's metadata from the active controller");
+                }
             }
             Effect::RoleChanged(status) => self.change_role(status),
             Effect::Halt { committed, common } => {

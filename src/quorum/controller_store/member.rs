@@ -11,6 +11,7 @@ use tokio::sync::{oneshot, watch};
 use super::decisions::Decisions;
 use super::peers::Peers;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
+use crate::base::Protection;
 use crate::base::{LeaderEpoch, Offset, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
@@ -74,7 +75,7 @@ impl Member {
         ),
     ) -> Result<Member, StartError> {
         let mut memory = Memory::read(os.disk.clone(), dir.folder())?;
-        if settings.arrival == Arrival::Rejoins {
+        if settings.arrival == Arrival::Rejoins && !Protection::EmptyVoters.is_off() {
             memory.set_rejoining(true)?;
         }
         let is_rejoining = is_rejoining(&*os.disk, dir.folder());
@@ -82,7 +83,7 @@ impl Member {
         let configured = settings.fixed_voters(None).unwrap_or_default();
         let mut loaded = log.load(dir, settings.node.get(), configured)?;
         // A part of the log may name the voters of long ago.
-        if !is_rejoining {
+        if !is_rejoining && !Protection::KnownVoters.is_off() {
             fit_voters(&log, &mut loaded, &settings)?;
         }
         let own = own_voter(&settings, &loaded.voters, is_rejoining).ok_or_else(|| {
@@ -91,7 +92,14 @@ impl Member {
                 voters: loaded.voters.latest().iter().map(|voter| voter.id).collect(),
             }
         })?;
+        if memory.is_copy() && loaded.voters.latest().len() > 1 {
+            tracing::warn!(
+                "{} is a copy, and may lack metadata: this node votes only once it has heard all other controllers. If some are lost for good, `klog cluster recover` goes on with one",
+                dir.folder().display()
+            );
+        }
         let stored = Stored {
+            is_copy: memory.is_copy() && !Protection::Comparison.is_off(),
             election: log.election()?,
             log: loaded.log,
             voters: loaded.voters,

@@ -36,6 +36,7 @@ pub struct Disk {
     /// As in [`Stored`].
     pub committed: Offset,
     pub is_rejoining: bool,
+    pub is_copy: bool,
     /// The log as of the last sync.
     synced: Log,
 }
@@ -116,7 +117,7 @@ impl Disk {
         }
         self.snapshots.iter().for_each(|snapshot| log.add_snapshot(snapshot.id));
         log.set_flushed();
-        let (committed, is_rejoining) = (self.committed, self.is_rejoining);
-        Stored { election: self.election(), log, voters, committed, is_rejoining }
+        let Disk { committed, is_rejoining, is_copy, .. } = *self;
+        Stored { election: self.election(), log, voters, committed, is_rejoining, is_copy }
     }
 }

@@ -26,7 +26,7 @@ impl World {
         let other = 1 + shared.rng.below(count) as NodeId;
         let node = &mut self.nodes[at];
         let down_ms = shared.rng.pick(&[1, 20, 100, 400]);
-        match shared.rng.below(17) {
+        match shared.rng.below(19) {
             choice @ 0..=3 => {
                 node.stop(choice > 0, shared);
                 shared.simulation.after(down_ms, Event::Start(node.id));
@@ -48,6 +48,7 @@ impl World {
             8 | 9 => shared.simulation.network.heal(),
             10 | 11 => self.change_voters(other),
             12 => self.replace_disk(other),
+            17 | 18 => self.restore_disk(other),
             13 | 14 => node.step(Input::Resign, shared),
             _ => shared.simulation.after(0, Event::Disconnected(node.id)),
         }
@@ -98,11 +99,31 @@ impl World {
         let wait_ms = if waits { EMPTY_VOTER_WAIT_MS } else { 20 };
         let starts_at = self.shared.simulation.now_ms() + wait_ms;
         if starts_at < FAULTY_MS
-            && !self.shared.counts.has("new disks")
+            && !self.has_lost_a_disk()
             && (is_fixed || self.nodes.iter().all(is_safe))
         {
             let node = &mut self.nodes[id as usize - 1];
             node.replace_disk(&mut self.shared);
+            node.down_until = starts_at;
+            self.after(wait_ms, Event::Start(id));
+        }
+    }
+
+    fn has_lost_a_disk(&self) -> bool {
+        self.shared.counts.has("new disks") || self.shared.counts.has("restored disks")
+    }
+
+    /// Copies all disks, and restores one of them the next time. The voters must be fixed: an old copy
+    /// would wait for removed ones.
+    fn restore_disk(&mut self, id: NodeId) {
+        let wait_ms = if self.shared.has(Sabotage::TrustCopies) { 20 } else { EMPTY_VOTER_WAIT_MS };
+        let starts_at = self.shared.simulation.now_ms() + wait_ms;
+        let is_possible = self.shared.settings.kraft_version == 0 && !self.has_lost_a_disk();
+        let node = &mut self.nodes[id as usize - 1];
+        if node.backup.is_none() {
+            self.nodes.iter_mut().for_each(|node| node.backup = Some(node.disk.clone()));
+        } else if is_possible && starts_at < FAULTY_MS {
+            node.restore_disk(&mut self.shared);
             node.down_until = starts_at;
             self.after(wait_ms, Event::Start(id));
         }

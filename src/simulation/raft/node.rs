@@ -51,6 +51,9 @@ pub struct Node {
     pub id: NodeId,
     pub disk: Disk,
     disk_number: u8,
+    /// An earlier state of the disk.
+    pub backup: Option<Disk>,
+    pub was_restored: bool,
     pub process: Option<Process>,
     pub paused_until: i64,
     /// The node does not start before.
@@ -66,6 +69,8 @@ impl Node {
             id,
             disk: Disk::default(),
             disk_number: 1,
+            backup: None,
+            was_restored: false,
             process: None,
             paused_until: 0,
             down_until: 0,
@@ -85,6 +90,16 @@ impl Node {
         self.disk_number += 1;
         self.epoch = LeaderEpoch::ZERO;
         shared.count("new disks");
+    }
+
+    /// Ends the process and restores the backup, if there is one.
+    pub fn restore_disk(&mut self, shared: &mut Shared) {
+        let Some(backup) = self.backup.take() else { return };
+        self.stop(true, shared);
+        (self.disk, self.was_restored) = (backup, true);
+        self.disk.is_copy = !shared.has(Sabotage::TrustCopies);
+        self.epoch = LeaderEpoch::ZERO;
+        shared.count("restored disks");
     }
 
     pub fn has_new_disk(&self) -> bool {
@@ -321,7 +336,7 @@ impl Node {
                 self.disk.committed = self.disk.committed.max(end.min(flushed));
                 self.check_committed(end, shared);
             }
-            Effect::Rejoined => self.disk.is_rejoining = false,
+            Effect::Rejoined => (self.disk.is_rejoining, self.disk.is_copy) = (false, false),
             Effect::RoleChanged(status) => {
                 shared.count(match status.role {
                     "leader" => "elections",

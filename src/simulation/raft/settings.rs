@@ -30,6 +30,8 @@ pub enum Sabotage {
     KeepRemovedVoters,
     /// A voter with an empty disk votes at once.
     TrustEmptyDisks,
+    /// A voter with a restored disk votes at once.
+    TrustCopies,
     /// The network does not heal.
     StayBroken,
 }

@@ -164,11 +164,11 @@ impl World {
         );
     }
 
-    /// A disk that was replaced had the records that its node confirmed.
+    /// A disk that was replaced or restored had the records that its node confirmed.
     fn has_durably(&self, voter: &Voter, batch: &Rc<Batch>) -> bool {
         let node = &self.nodes[voter.id as usize - 1];
         let was_replaced = node.has_new_disk() && *voter != node.voter();
-        was_replaced || node.disk.has_durably(batch)
+        was_replaced || node.was_restored || node.disk.has_durably(batch)
     }
 
     fn describe(&self) -> String {

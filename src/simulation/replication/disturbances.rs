@@ -13,6 +13,10 @@ impl World {
     pub fn disturb(&mut self) {
         let id = 1 + self.cx.rng.below(self.machines.len()) as i32;
         match self.cx.rng.below(100) {
+            0..=9 if self.cx.settings.loses_a_disk => self.lose_disk(id),
+            20..=34 if self.cx.settings.loses_a_disk => {
+                self.machines.iter_mut().for_each(|it| it.backup = it.os.disk.files());
+            }
             0..=19 => self.kill(id),
             20..=34 => self.cut_power(id),
             35..=37 => (1..=self.machines.len() as i32).for_each(|id| self.cut_power(id)),
@@ -42,6 +46,18 @@ impl World {
         if machine.process.is_some() {
             machine.kill(&mut self.cx);
             self.start_later(id);
+        }
+    }
+
+    pub fn has_lost_a_disk(&self) -> bool {
+        self.cx.counts.has("new disks") || self.cx.counts.has("restored disks")
+    }
+
+    /// Kills all brokers, and restores one disk, once.
+    fn lose_disk(&mut self, id: i32) {
+        if !self.has_lost_a_disk() {
+            (1..=self.machines.len() as i32).for_each(|id| self.kill(id));
+            self.machines[id as usize - 1].restore(&mut self.cx);
         }
     }
 

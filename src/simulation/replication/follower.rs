@@ -1,6 +1,7 @@
 //! A follower's side: it fetches, and applies the responses.
 
 use crate::base::{ErrorCode, Offset};
+use crate::log::LogSlice;
 use crate::replica::{Applied, FetchPosition, LeaderData, Role};
 use bytes::Bytes;
 
@@ -18,7 +19,7 @@ impl Process {
     }
 
     fn next_fetch(&self, cx: &mut Context) -> Option<(i32, Fetch)> {
-        let replica = self.replica.as_ref()?;
+        let replica = self.replica.as_ref().filter(|it| it.compares().is_none())?;
         let Role::Follower { leader, .. } = replica.role() else { return None };
         let fetch = Fetch {
             from: self.id,
@@ -44,7 +45,7 @@ impl Process {
             Err(_) => return,
         };
         // A leader that was killed, or has truncated its log, cannot send the rest.
-        let Some(records) = read(&data) else { return };
+        let Some(records) = read(&data.slice) else { return };
         let now = self.os.clock.now();
         let Some(replica) = &mut self.replica else { return };
         let high_watermark = replica.log.high_watermark();
@@ -115,9 +116,9 @@ impl Process {
 }
 
 /// The records of a response, as they are in the leader's files by now.
-fn read(fetched: &Fetched) -> Option<Bytes> {
+pub fn read(slice: &LogSlice) -> Option<Bytes> {
     let mut all = Vec::new();
-    for part in &fetched.slice.slices {
+    for part in &slice.slices {
         all.extend_from_slice(&part.read().ok()?);
     }
     Some(all.into())

@@ -1,5 +1,6 @@
 //! A broker's machine: its disk survives the processes that run on it.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -35,12 +36,14 @@ pub struct Machine {
     pub os: SimOs,
     pub process: Option<Process>,
     intact: Option<Intact>,
+    /// The files at an earlier time.
+    pub backup: BTreeMap<String, Vec<u8>>,
 }
 
 impl Machine {
     pub fn new(id: i32, seed: u64) -> Machine {
         let os = SimOs::new(seed, Millis(1_700_000_000_000));
-        Machine { id, os, process: None, intact: None }
+        Machine { id, os, process: None, intact: None, backup: BTreeMap::new() }
     }
 
     /// Starts a process, which registers at once. It opens its log when it has the metadata.
@@ -73,6 +76,7 @@ impl Machine {
             metadata: Rc::default(),
             stored_high_watermark: high_watermark,
             replica: None,
+            comparisons: Vec::new(),
             waits: Vec::new(),
             isr_request: None,
             fetch_sent_ms: None,
@@ -92,6 +96,21 @@ impl Machine {
         self.intact = epoch.filter(|_| claims).map(|epoch| Intact { epoch, on_disk: false });
         cx.trace(|| format!("broker {} is killed", self.id));
         cx.count("kills");
+    }
+
+    /// Replaces the disk of a machine without a process by its backup, which may be empty. Nothing shows
+    /// that a backup is older.
+    pub fn restore(&mut self, cx: &mut Context) {
+        self.os = SimOs::new(cx.rng.next_u64(), self.os.os().clock.now());
+        let disk = self.os.os().disk;
+        for (path, bytes) in &self.backup {
+            let path = Path::new(path);
+            disk.create_dir_all(path.parent().expect("a folder")).expect("a sound disk");
+            disk.write(path, bytes).expect("a sound disk");
+        }
+        self.intact.take_if(|_| self.backup.is_empty());
+        cx.trace(|| format!("broker {} is restored to {:?}", self.id, self.backup.keys()));
+        cx.count(if self.backup.is_empty() { "new disks" } else { "restored disks" });
     }
 
     /// Cuts the power: unsynced data is lost in part.

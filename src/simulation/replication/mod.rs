@@ -1,8 +1,9 @@
 //! Replicas of a partition in a simulated cluster: brokers with `klog::replica` on simulated disks, a
 //! controller with `klog::meta`, producers and consumers. Messages get lost, processes and machines
-//! die, and the partition moves. `checker.rs` lists the invariants.
+//! die, disks are replaced and restored, and the partition moves. `checker.rs` lists the invariants.
 
 mod checker;
+mod comparison;
 mod consumer;
 mod context;
 mod controller;

@@ -9,13 +9,14 @@ use crate::config::TopicConfig;
 use crate::log::{CleanLimits, LogDir, OpenError};
 use crate::os::Os;
 use crate::record::Batch;
-use crate::replica::{Assignment, IsrChange, Replica, Transition};
+use crate::replica::{Assignment, Comparison, IsrChange, Replica, Transition};
 
 use super::checker::Observed;
 use super::context::Context;
 use super::machine::{TOPIC_ID, partition};
 use super::messages::{CONTROLLER, Event, Produced, Response, ToController};
 use super::metadata::Metadata;
+use super::settings::Sabotage;
 
 /// The time until an unanswered request is repeated.
 const RETRY_MS: i64 = 60;
@@ -43,6 +44,8 @@ pub struct Process {
     pub metadata: Rc<Metadata>,
     pub stored_high_watermark: Offset,
     pub replica: Option<Replica>,
+    /// The unfinished comparisons of an elected replica, by broker.
+    pub comparisons: Vec<(i32, Comparison)>,
     pub waits: Vec<Wait>,
     /// The change that the controller has not answered, with the time of the last request.
     pub isr_request: Option<(u64, IsrChange, i64)>,
@@ -70,7 +73,7 @@ impl Process {
         }
     }
 
-    fn assign(&mut self, assignment: &Assignment, cx: &mut Context) {
+    pub fn assign(&mut self, assignment: &Assignment, cx: &mut Context) {
         if self.replica.is_none() && !self.open_log(cx) {
             return;
         }
@@ -80,6 +83,11 @@ impl Process {
             cx.trace(|| format!("broker {}: {transition:?} {assignment:?}", self.id));
             (self.isr_request, self.fetch_sent_ms) = (None, None);
             self.cancel_waits(cx);
+        }
+        if transition == Transition::Compares {
+            let others = assignment.replicas.iter().filter(|id| **id != self.id);
+            let comparison = Comparison::new(assignment.leader_epoch);
+            self.comparisons = others.map(|id| (*id, comparison)).collect();
         }
         if transition == Transition::Leads {
             cx.count("elections");
@@ -105,7 +113,10 @@ impl Process {
             return false;
         }
         log.set_high_watermark(self.stored_high_watermark);
-        self.replica = Some(Replica::new(self.id, log));
+        let replica = self.replica.insert(Replica::new(self.id, log));
+        if !cx.has(Sabotage::TrustCopies) {
+            replica.doubt();
+        }
         true
     }
 

@@ -26,6 +26,8 @@ pub enum Sabotage {
     RetryWithoutIdentity,
     /// Consumers of committed records ignore the list of aborted transactions.
     ShowAborted,
+    /// A replica from before the start leads without a comparison.
+    TrustCopies,
     /// The network does not heal.
     StayBroken,
 }
@@ -42,6 +44,8 @@ pub struct Settings {
     pub power_cuts: bool,
     /// The operator may allow unclean elections.
     pub unclean_elections: bool,
+    /// One disk may be replaced or restored. Each committed record has two copies then.
+    pub loses_a_disk: bool,
     pub max_lag_ms: i64,
     pub sabotage: Option<Sabotage>,
 }
@@ -64,7 +68,7 @@ impl Settings {
             min_insync_replicas: rng.pick(&[1, 2]),
             ..TopicConfig::default()
         };
-        Settings {
+        let settings = Settings {
             brokers: rng.pick(&[3, 4, 5]),
             replicas: 3,
             min_isr: topic.min_insync_replicas,
@@ -73,7 +77,11 @@ impl Settings {
             power_cuts: rng.chance(600),
             unclean_elections: rng.chance(200),
             max_lag_ms: rng.pick(&[100, 500]),
+            loses_a_disk: false,
             sabotage: None,
-        }
+        };
+        let has_copies =
+            settings.min_isr > 1 && !settings.power_cuts && !settings.unclean_elections;
+        Settings { loses_a_disk: has_copies, ..settings }
     }
 }

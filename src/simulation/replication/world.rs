@@ -98,9 +98,10 @@ impl World {
     fn handle(&mut self, event: Event) {
         let cx = &mut self.cx;
         match event {
-            Event::Work { broker, run } => self.with_process(broker, Some(run), |process, cx| {
-                process.work(cx);
-            }),
+            Event::Work { broker, run } => {
+                self.compare(broker);
+                self.with_process(broker, Some(run), |process, cx| process.work(cx));
+            }
             Event::ToProcess { broker, run, response: Response::MayStop } => {
                 let machine = &mut self.machines[broker as usize - 1];
                 if machine.process.as_ref().is_some_and(|it| it.run == run && it.stopping) {

@@ -1,8 +1,12 @@
 //! The commands for the life of a cluster.
 
-use harness::wait::until;
+use std::path::Path;
 
-use super::nodes::Nodes;
+use harness::operators::nodes::Nodes;
+use harness::raw::Raw;
+use harness::wait::until;
+use klog::base::ErrorCode;
+use klog::wire::unregister_controller::UnregisterControllerRequest;
 
 #[test]
 fn unlisted_node_is_a_broker_and_gets_its_share() {
@@ -71,4 +75,42 @@ fn leaders_return_and_the_longest_replica_wins_an_unclean_election() {
     nodes.assert_healed(&[3, 4, 5]);
     assert_eq!(nodes.stored(&nodes.strays(3)[0]), 10);
     assert_eq!(nodes.partition()["replicas"], serde_json::json!([4, 5, 3]));
+}
+
+#[test]
+fn replica_moves_to_another_disk_of_its_node() {
+    let mut nodes = Nodes::new();
+    let [one, two] = ["one", "two"].map(|name| nodes.path(name).display().to_string());
+    let mut serve = harness::checkout::klog();
+    // The variables of Kafka's container image.
+    serve.args(["serve", "--from-env"]).env("KAFKA_LOG_DIRS", format!("{one},{two}"));
+    nodes.spawn(1, serve.env("KAFKA_LISTENERS", format!("PLAINTEXT://{}", nodes.at(1))));
+    nodes.until_listening(1);
+    nodes.fill();
+    let has_it = |dir: &str| Path::new(dir).join("t-0").exists();
+    let (from, to) = if has_it(&one) { (one, two) } else { (two, one) };
+    let refused = nodes.klog("cluster move t --dir /nowhere");
+    assert!(!refused.ok && refused.stderr.contains("klog cluster disks"), "{refused:?}");
+    assert_eq!(nodes.json(&format!("cluster move t --dir {to} --dry-run"))[0]["from"], from);
+    assert!(!has_it(&to));
+    nodes.klog(&format!("cluster move t --dir {to} --node 1")).text();
+    assert!(has_it(&to) && !has_it(&from));
+    nodes.assert_all_records();
+    assert!(nodes.klog(&format!("cluster move t --dir {to}")).stderr.contains("nothing to move"));
+}
+
+#[test]
+fn only_a_known_standby_controller_is_unregistered() {
+    let mut nodes = Nodes::three_peers();
+    let active = nodes.json("cluster")[0]["controller"].as_i64().unwrap() as usize;
+    let standby = active % 3 + 1;
+    nodes.stop(standby);
+    let unregister = |id: usize| {
+        let request =
+            UnregisterControllerRequest { controller_id: id as i32, ..Default::default() };
+        ErrorCode::from_wire(Raw::connect(nodes.at(active)).call(0, &request).error_code)
+    };
+    assert_eq!(unregister(active), ErrorCode::InvalidRequest);
+    assert_eq!(unregister(standby), ErrorCode::None);
+    assert_eq!(unregister(standby), ErrorCode::ControllerIdNotRegistered);
 }

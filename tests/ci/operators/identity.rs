@@ -2,9 +2,8 @@
 
 use std::fs;
 
+use harness::operators::nodes::Nodes;
 use harness::wait::until;
-
-use super::nodes::Nodes;
 
 /// Three nodes of `--controller-listen` and `--join`.
 fn three_joined() -> Nodes {
@@ -17,6 +16,18 @@ fn three_joined() -> Nodes {
     nodes.klog("topics create t -p 1 -r 3").text();
     nodes.write(100);
     nodes
+}
+
+/// The options of node 1 as the only controller, and of node 2 as its broker.
+fn controller_and_broker(nodes: &Nodes) -> (String, String) {
+    let (controller, broker) = (nodes.controller_at(1).to_owned(), nodes.at(2).to_owned());
+    let both = format!(
+        "--set controller.listener.names=CONTROLLER --set controller.quorum.voters=1@{controller}"
+    );
+    let controller =
+        format!("{both} --set process.roles=controller --set listeners=CONTROLLER://{controller}");
+    let broker = format!("{both} --set process.roles=broker --node-id 2 --listen {broker}");
+    (controller, broker)
 }
 
 fn cluster_id(nodes: &Nodes, node: usize) -> String {
@@ -156,13 +167,7 @@ fn second_node_observes_and_a_failed_join_leaves_no_trace() {
 #[test]
 fn broker_keeps_its_partitions_from_controllers_that_lost_theirs() {
     let mut nodes = Nodes::new();
-    let (controller, broker) = (nodes.controller_at(1).to_owned(), nodes.at(2).to_owned());
-    let both = format!(
-        "--set controller.listener.names=CONTROLLER --set controller.quorum.voters=1@{controller}"
-    );
-    let controller =
-        format!("{both} --set process.roles=controller --set listeners=CONTROLLER://{controller}");
-    let broker = format!("{both} --set process.roles=broker --node-id 2 --listen {broker}");
+    let (controller, broker) = controller_and_broker(&nodes);
     nodes.start(1, &controller);
     nodes.until_listening(1);
     let young = nodes.back_up(1);
@@ -182,4 +187,42 @@ fn broker_keeps_its_partitions_from_controllers_that_lost_theirs() {
     nodes.start(2, &broker);
     assert!(nodes.refusal(2).contains("they have lost their metadata"));
     assert_eq!(nodes.stored(&nodes.dir(2).join("t-0")), 1);
+}
+
+#[test]
+fn broker_keeps_a_topic_that_a_restored_controller_lacks() {
+    let mut nodes = Nodes::new();
+    let (controller, broker) = controller_and_broker(&nodes);
+    nodes.start(1, &controller);
+    nodes.start(2, &broker);
+    nodes.until_listening(2);
+    nodes.klog("topics create old").text();
+    let backup = nodes.snapshot(1);
+    nodes.klog("topics create wide -p 20").text();
+    nodes.fill();
+    [2, 1].into_iter().for_each(|node| nodes.kill(node));
+    nodes.restore(1, &backup);
+    nodes.start(1, &controller);
+    nodes.start(2, &broker);
+    let said = nodes.refusal(2);
+    assert!(said.contains("do not know 21 of the partitions"), "{said}");
+    fs::remove_file(said.split("`rm ").nth(1).unwrap().trim_end_matches('`')).unwrap();
+    nodes.start(2, &broker);
+    nodes.until_listening(2);
+    assert_eq!(nodes.strays(2).len(), 21);
+}
+
+#[test]
+fn new_controller_keeps_a_broker_that_it_cannot_reach() {
+    let mut nodes = Nodes::new();
+    let (controller, broker) = controller_and_broker(&nodes);
+    nodes.start(1, &controller);
+    nodes.start(2, &format!("{broker} --advertise {}", nodes.at(3)));
+    nodes.until_listening(2);
+    nodes.stop(1);
+    nodes.start(1, &controller);
+    // A later broker shows that the controller has begun its work.
+    nodes.start(4, &broker.replace("--node-id 2", "--node-id 4").replace(nodes.at(2), nodes.at(4)));
+    nodes.until_listening(4);
+    assert!(!nodes.log(1).contains("process has ended"));
 }

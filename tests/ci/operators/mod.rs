@@ -2,6 +2,6 @@
 
 mod commands;
 mod identity;
-mod nodes;
+mod matrix;
 mod recipes;
 mod replicas;

@@ -4,10 +4,9 @@ use std::fs;
 use std::process::Command;
 
 use harness::checkout;
+use harness::operators::nodes::Nodes;
 use harness::process::run;
 use harness::wait::{PATIENCE, until};
-
-use super::nodes::Nodes;
 
 /// The first block of code after a heading.
 fn block(page: &str, heading: &str) -> String {

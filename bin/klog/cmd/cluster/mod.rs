@@ -73,7 +73,7 @@ async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         Some(Command::Elect(args)) => elect::run(args).await,
         Some(Command::Recover(args)) => recover::run(args).await,
         Some(Command::Disks(args)) => disks::run(args).await,
-        Some(Command::Scrub(args)) => scrub::run(args).await,
+        Some(Command::Scrub(args)) => scrub::run(args, log).await,
     }
 }
 

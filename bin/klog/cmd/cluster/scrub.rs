@@ -13,7 +13,8 @@ use crate::admin_args::{Common, admin};
 use crate::cluster;
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Row, Rows, count};
+use crate::logging::{LogArgs, wants_progress};
+use crate::output::{Progress, Row, Rows, count};
 use crate::values;
 
 /// A replica may need so long to get what its leader has committed.
@@ -66,7 +67,7 @@ impl Row for Finding {
     }
 }
 
-pub async fn run(args: Args) -> anyhow::Result<()> {
+pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let names = match args.names.is_empty() {
         true => admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name).collect(),
@@ -75,16 +76,25 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let topics = cluster::describe(&admin, &names).await?;
     let mut rows = Rows::new(args.common.format);
     let (mut partitions, mut found) = (0, 0);
+    let all: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
+    let (progress, begun) = (Progress::of_time(wants_progress(log), None), Instant::now());
     for topic in &topics {
         let is_compacted = is_compacted(&admin, &topic.name).await;
         for partition in &topic.partitions {
             partitions += 1;
-            for finding in scrub(&admin, &topic.name, partition, is_compacted).await? {
+            let (name, number) = (&topic.name, partition.partition);
+            let show = |offset: i64| {
+                let place =
+                    || format!("partition {partitions} of {all}: {name}[{number}] at {offset}");
+                progress.time_goes(begun.elapsed(), place);
+            };
+            for finding in scrub(&admin, name, partition, is_compacted, show).await? {
                 found += 1;
                 rows.push(finding)?;
             }
         }
     }
+    progress.finish();
     rows.finish_or(|| format!("{}: all replicas are the same", count(partitions, "partition")))?;
     match found {
         0 => Ok(()),
@@ -110,6 +120,7 @@ async fn scrub(
     topic: &TopicName,
     partition: &PartitionDescription,
     is_compacted: bool,
+    show: impl Fn(i64),
 ) -> anyhow::Result<Vec<Finding>> {
     let number = partition.partition;
     let finding = |broker, offset, problem: String| Finding {
@@ -143,6 +154,7 @@ async fn scrub(
     }
     let mut end = None;
     loop {
+        show(from);
         let read = match admin.batches_of_replica(leader, topic, number, from).await {
             Ok(read) => read,
             Err(error) => {

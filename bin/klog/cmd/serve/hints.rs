@@ -55,6 +55,10 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
              klog.allow.anonymous.listeners=true; or set process.roles=broker"
                 .into(),
         ),
+        StartError::Identity(IdentityError::Unknown { memory: Some(file), .. }) => Some(format!(
+            "restore a newer directory of a controller; or go on, with these partitions in stray folders: `rm {}`",
+            quoted(file)
+        )),
         StartError::Identity(IdentityError::Unknown { .. }) => Some(
             "restore a controller's directory; or select an empty --data-dir to join without these partitions".into(),
         ),

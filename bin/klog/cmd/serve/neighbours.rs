@@ -131,9 +131,14 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
     if let Err(error) = &found
         && config.cluster.is_none()
         && !args.only_checks()
-        && let Some((id, others)) = known_controllers(home)
+        && let Some((id, mut others)) = known_controllers(home)
     {
         tracing::warn!(%error, "cannot ask the cluster for its controllers; looking for those that this node knows");
+        // All addresses may have changed since.
+        let usual = nodes.iter().filter_map(|node| controller_address(node).ok());
+        others.extend(Vec::from_iter(
+            usual.filter(|it| args.config.is_none() && !others.contains(it)),
+        ));
         settings.push(("node.id", id.to_string()));
         settings.push(("controller.quorum.bootstrap.servers", others.join(",")));
         return Ok(Neighbours { settings, reserved: None });
@@ -153,13 +158,17 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
     settings.push(("controller.quorum.bootstrap.servers", cluster.controllers.join(",")));
     let own = config.advertised_listeners.iter().chain(&config.advertised_controllers);
     let own = own.chain(&config.listeners).chain(&config.controller_sockets);
+    // Nodes on several machines may listen on the same unspecified address.
+    let is_own = |at: &&Listener| at.port != 0 && !["", "0.0.0.0", "::"].contains(&&*at.host);
+    let nowhere = Listener::plaintext("", 1);
+    let first = own.clone().find(is_own).unwrap_or(&nowhere);
     let own: Vec<String> = own.map(Listener::address).collect();
     let id = known_id.or(has_id.then_some(config.node_id)).or_else(|| cluster.node_at(&own));
     if let Some(id) = id.or(args.only_checks().then_some(cluster.next_id)) {
         settings.push(("node.id", id.to_string()));
         return Ok(Neighbours { settings, reserved: None });
     }
-    let id = cluster.reserve_id().await.context("cannot reserve a node id")?;
+    let id = cluster.reserve_id(first).await.context("cannot reserve a node id")?;
     settings.push(("node.id", id.to_string()));
     Ok(Neighbours { settings, reserved: Some((cluster, id)) })
 }

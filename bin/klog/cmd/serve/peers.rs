@@ -1,10 +1,10 @@
 //! `klog serve --peers`: finds this node in the list of a cluster's controllers.
 
-use std::net::{SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use anyhow::anyhow;
 use klog::config::Listener;
+use klog::net::is_local_host;
 
 use super::args::Args;
 use super::neighbours::{self, Settings, controller_address};
@@ -57,7 +57,7 @@ pub async fn settings(args: &Args) -> anyhow::Result<Option<Settings>> {
     settings.push(("controller.quorum.bootstrap.servers", controllers.join(",")));
     if settings::entries(args)?.iter().all(|entry| entry.key != "listeners") {
         let own = Listener::parse(&peers[at]).map_err(anyhow::Error::msg)?;
-        let listen = match (&args.listen, is_local(&own.host).await) {
+        let listen = match (&args.listen, is_local_host(&own.host).await) {
             (Some(listen), _) => listen.clone(),
             (None, Some(true)) => peers[at].clone(),
             (None, _) => format!("0.0.0.0:{}", own.port),
@@ -88,7 +88,7 @@ async fn find_own(args: &Args) -> anyhow::Result<Option<usize>> {
     while own.is_empty() {
         let mut unknown = Vec::new();
         for (at, host) in hosts.iter().enumerate() {
-            match is_local(host).await {
+            match is_local_host(host).await {
                 Some(true) => own.push(at),
                 Some(false) => {}
                 None => unknown.push(host.as_str()),
@@ -113,10 +113,4 @@ async fn find_own(args: &Args) -> anyhow::Result<Option<usize>> {
         [first, ..] => Err(anyhow!("several of the peers are on this machine"))
             .hint(format!("say which one this node is: --listen {}", args.peers[first])),
     }
-}
-
-/// Whether a host is this machine: only its own addresses can be bound. `None` for an unknown name.
-async fn is_local(host: &str) -> Option<bool> {
-    let mut addresses = tokio::net::lookup_host((host, 0)).await.ok()?;
-    Some(addresses.any(|address: SocketAddr| UdpSocket::bind(address).is_ok()))
 }

@@ -11,7 +11,7 @@ use crate::broker::handlers::common::partition_lookup;
 use crate::broker::node::Node;
 use crate::broker::partition::Partition;
 use crate::log::{AbortedTxn, LogSlice, Read};
-use crate::replica::{Replica, ReplicaFetch};
+use crate::replica::{Replica, ReplicaFetch, Role};
 use crate::wire::Records;
 use crate::wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
 
@@ -93,6 +93,8 @@ pub fn read(
         // Newer consumers may read from followers (KIP-392).
         (None, None) if options.version >= FOLLOWERS_SERVE_FROM => {}
         (Some(_), _) => {}
+        // An elected replica compares its log with this one before it leads.
+        (None, Some(elected)) if is_elected(&replica, elected.id, position) => {}
         (None, _) => return Err(ErrorCode::NotLeaderOrFollower.into()),
     }
     let log = &replica.log;
@@ -146,7 +148,7 @@ pub fn read(
     });
     match read {
         Ok(Read::Data((slice, aborted))) => {
-            if let Some(follower) = &options.follower {
+            if let Some(follower) = options.follower.filter(|_| replica.leader().is_some()) {
                 let fetch = ReplicaFetch {
                     replica: follower.id,
                     broker_epoch: follower.broker_epoch,
@@ -181,6 +183,12 @@ pub fn read(
             Err(error.code().into())
         }
     }
+}
+
+/// Whether a replica follows this broker in the epoch of the fetch.
+fn is_elected(replica: &Replica, broker: i32, position: &FetchPosition) -> bool {
+    matches!(replica.role(), Role::Follower { leader, epoch, .. }
+        if *leader == broker && epoch.get() == position.leader_epoch)
 }
 
 /// Whether a follower at the end of the log is in sync, and all records are committed.

@@ -21,6 +21,11 @@ fn voter_that_votes_with_an_empty_disk_loses_records() {
 }
 
 #[test]
+fn voter_that_trusts_a_restored_disk_loses_records() {
+    assert_found(Sabotage::TrustCopies, &[CommittedStays, LeadersHaveCommitted]);
+}
+
+#[test]
 fn vote_that_is_not_saved_elects_two_leaders() {
     assert_found(Sabotage::ForgetVotes, &[OneLeaderPerEpoch]);
 }

@@ -11,6 +11,7 @@ fn quorum_keeps_committed_records_through_faults() {
         "truncations",
         "voter changes",
         "new disks",
+        "restored disks",
         "resignations",
         "new observers",
         "ambushes",

@@ -9,10 +9,14 @@ fn assert_found(sabotage: Sabotage, wanted: &[Invariant]) {
         let settings = Settings {
             sabotage: Some(sabotage),
             unclean_elections: false,
+            loses_a_disk: sabotage == Sabotage::TrustCopies,
             // Clean histories, except for the controls that are about lost data.
             power_cuts: matches!(sabotage, Sabotage::IgnoreRestarts | Sabotage::IgnoreMinIsr),
             ..Settings::random(seed)
         };
+        if settings.loses_a_disk && settings.min_isr == 1 {
+            continue;
+        }
         let violation = World::new(seed, settings).run();
         if violation.is_some_and(|violation| wanted.contains(&violation.invariant)) {
             return;
@@ -29,6 +33,11 @@ fn election_of_a_lagging_replica_loses_records() {
 #[test]
 fn restarted_replica_in_the_isr_lacks_records() {
     assert_found(Sabotage::IgnoreRestarts, &[InSyncReplicasHaveAll, CommittedRecordsStay]);
+}
+
+#[test]
+fn restored_replica_without_a_comparison_lacks_records() {
+    assert_found(Sabotage::TrustCopies, &[CommittedRecordsStay]);
 }
 
 #[test]

@@ -6,13 +6,16 @@ mod scenarios;
 use klog::simulation::{Subject, Trace};
 
 /// Events that a campaign must have.
-const EVENTS: [&str; 18] = [
+const EVENTS: [&str; 21] = [
     "acknowledged batches",
     "duplicates",
     "commits",
     "aborted batches read",
     "kills",
     "power cuts",
+    "new disks",
+    "restored disks",
+    "copies before leading",
     "clean stops",
     "isolated brokers",
     "elections",

@@ -2,6 +2,7 @@
 
 mod cancel;
 mod copied;
+mod dirs;
 mod drain;
 mod execute;
 mod inventory;

@@ -1,7 +1,5 @@
 //! `klog cluster rebalance`
 
-use std::collections::BTreeMap;
-
 use super::inventory::Inventory;
 use super::plan::Plan;
 use super::{MoveOptions, carry_out};
@@ -10,10 +8,11 @@ use crate::cmd::cluster::placement::{self, Replicas};
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::note;
 
-/// Spread the replicas and preferred leaders of all topics evenly over nodes and racks
+/// Spread replicas, preferred leaders and bytes evenly over nodes and racks
 ///
 /// Each topic becomes even by itself, and so does the number of replicas on each node. klog moves as few
-/// replicas as that needs, small ones first. `klog cluster elect` then moves the leaders at once.
+/// replicas as that needs, small ones first. Nodes whose bytes differ by more than a tenth swap large
+/// replicas for small ones. `klog cluster elect` then moves the leaders at once.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog cluster rebalance --dry-run
@@ -35,22 +34,12 @@ pub async fn run(Args { options }: Args, log: &LogArgs) -> anyhow::Result<()> {
 }
 
 fn plan(inventory: &Inventory) -> anyhow::Result<Plan> {
-    let (all, brokers) = (Vec::from_iter(&inventory.partitions), inventory.open_brokers(None));
-    let mut load: BTreeMap<i32, usize> = BTreeMap::new();
-    for broker in all.iter().flat_map(|(_, placed)| &placed.replicas.brokers) {
-        *load.entry(*broker).or_default() += 1;
-    }
+    let all = Vec::from_iter(&inventory.partitions);
+    let topics = all.chunk_by(|(one, _), (other, _)| one.0 == other.0);
+    let topics: Vec<Vec<Replicas>> =
+        topics.map(|topic| topic.iter().map(|(_, it)| it.replicas.clone()).collect()).collect();
+    let placed = placement::rebalance(&topics, &inventory.open_brokers(None))?;
     let mut plan = Plan::default();
-    for topic in all.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
-        let replicas: Vec<Replicas> = topic.iter().map(|(_, it)| it.replicas.clone()).collect();
-        for broker in replicas.iter().flat_map(|replicas| &replicas.brokers) {
-            *load.entry(*broker).or_default() -= 1;
-        }
-        let spread = placement::spread(&replicas, |_| true, &brokers, &load)?;
-        for ((partition, now), to) in topic.iter().zip(spread) {
-            to.iter().for_each(|broker| *load.entry(*broker).or_default() += 1);
-            plan.add(partition, now, to);
-        }
-    }
+    all.into_iter().zip(placed).for_each(|((partition, now), to)| plan.add(partition, now, to));
     Ok(plan)
 }

@@ -75,6 +75,10 @@ pub async fn run(Args { node, options }: Args, log: &LogArgs) -> anyhow::Result<
         let removed = admin.unregister_broker(node).await.map_err(explain);
         removed.with_context(|| format!("cannot remove the registration of node {node}"))?;
     }
+    // Only controllers have such a registration, and clusters before Kafka 4.4 keep it.
+    if let Err(error) = admin.unregister_controller(node).await {
+        tracing::debug!(%error, "node {node} was not unregistered as a controller");
+    }
     note(format!("node {node} is removed{}", if runs { ": stop it now" } else { "" }));
     Ok(())
 }

@@ -1,12 +1,13 @@
 //! `klog cluster move`
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use klog::client::Admin;
 
 use super::inventory::Inventory;
 use super::plan::Plan;
-use super::{MoveOptions, cancel, carry_out};
+use super::{MoveOptions, cancel, carry_out, dirs};
 use crate::admin_args::admin;
 use crate::cluster::{self, Partition};
 use crate::cmd::cluster::placement::{self, Replicas};
@@ -15,18 +16,19 @@ use crate::logging::{LogArgs, wants_progress};
 use crate::output::note;
 use crate::selection::{Selected, selected};
 
-/// Move the replicas of a topic to other nodes
+/// Move the replicas of a topic to other nodes, or to other disks of their nodes
 ///
 /// klog shows the plan with the bytes to copy, starts the move, and waits until it is done. Producers and
 /// consumers go on meanwhile.
 #[derive(clap::Args, Debug)]
 #[command(
-    group = clap::ArgGroup::new("target").args(["to", "spread", "cancel"]).required(true),
+    group = clap::ArgGroup::new("target").args(["to", "spread", "dir", "cancel"]).required(true),
     after_long_help = "--to also changes the number of replicas. A move that has ended cannot be cancelled.
 
 Examples:
   klog cluster move events --spread --dry-run
   klog cluster move events:0,3 --to 2,3,4 --throttle 50MB
+  klog cluster move events --dir /mnt/disk2 --node 3
   klog cluster move events --cancel"
 )]
 pub struct Args {
@@ -39,6 +41,12 @@ pub struct Args {
     /// Spread the replicas evenly over racks and nodes, and move as little as possible
     #[arg(long)]
     spread: bool,
+    /// Move the replicas into this log directory, on each node that has it
+    #[arg(long, value_name = "DIR", conflicts_with = "throttle")]
+    dir: Option<PathBuf>,
+    /// With --dir: only on this node
+    #[arg(long, value_name = "N", conflicts_with_all = ["to", "spread", "cancel"])]
+    node: Option<i32>,
     /// Undo moves that are not complete
     #[arg(long, conflicts_with = "throttle")]
     cancel: bool,
@@ -57,6 +65,10 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let Selected { topic, partitions } = &args.topic;
     // Refuses a topic or partition that does not exist.
     let selected = cluster::partitions_of(&admin, topic, partitions).await?;
+    if let Some(dir) = &args.dir {
+        let (target, shows_progress) = ((args.node, &**dir), wants_progress(log));
+        return dirs::run(&admin, &selected, target, &args.options, shows_progress).await;
+    }
     if args.cancel {
         let wanted = |it: &klog::client::Reassignment| {
             it.topic == **topic && selected.iter().any(|(_, number)| *number == it.partition)

@@ -46,6 +46,11 @@ impl<'a> Layout<'a> {
         &self.load
     }
 
+    /// The size of one replica.
+    pub fn bytes(&self, partition: usize) -> i64 {
+        self.before[partition].bytes
+    }
+
     /// The bytes that are copied for a replica of the partition on `broker`.
     pub fn bytes_for(&self, partition: usize, broker: i32) -> i64 {
         let before = &self.before[partition];

@@ -4,11 +4,13 @@
 //! 1. each replica of a partition is on another broker, and none is on a broker that has to be empty;
 //! 2. the replicas of a partition use all racks evenly;
 //! 3. all brokers have the same number of replicas, give or take one;
-//! 4. little is copied: a replica only moves for one of the goals above, and small ones move first.
+//! 4. in [`rebalance`], all brokers have about the same number of bytes;
+//! 5. little is copied: a replica only moves for one of the goals above, and small ones move first.
 //!
 //! The preferred leaders are spread in the same way. That copies nothing.
 
 mod balance;
+mod bytes;
 mod layout;
 mod leaders;
 #[cfg(test)]
@@ -65,6 +67,44 @@ pub fn spread(
     balance::beside(&mut layout, others, &wanted);
     leaders::spread(&mut layout, &wanted);
     Ok(layout.into_replicas())
+}
+
+/// Spreads all topics of a cluster. Returns the new replicas of all their partitions.
+///
+/// # Errors
+/// As [`spread`].
+pub fn rebalance(
+    topics: &[Vec<Replicas>],
+    brokers: &[Broker],
+) -> Result<Vec<Vec<i32>>, TooFewBrokers> {
+    let numbers = topics.iter().enumerate().flat_map(|(at, topic)| vec![at; topic.len()]);
+    let (numbers, mut all) = (Vec::from_iter(numbers), topics.concat());
+    let spread_each = |all: &mut [Replicas]| {
+        let mut load: BTreeMap<i32, usize> = BTreeMap::new();
+        all.iter().flat_map(|it| &it.brokers).for_each(|id| *load.entry(*id).or_default() += 1);
+        let mut rest = all;
+        for topic in topics {
+            let topic = rest.split_off_mut(..topic.len()).unwrap_or_default();
+            topic
+                .iter()
+                .flat_map(|it| &it.brokers)
+                .for_each(|id| *load.entry(*id).or_default() -= 1);
+            let spread = spread(topic, |_| true, brokers, &load)?;
+            for (partition, to) in topic.iter_mut().zip(spread) {
+                to.iter().for_each(|id| *load.entry(*id).or_default() += 1);
+                partition.brokers = to;
+            }
+        }
+        Ok(())
+    };
+    spread_each(&mut all)?;
+    let mut layout = Layout::new(&all, brokers);
+    bytes::even_out(&mut layout, &numbers);
+    let swapped = layout.into_replicas();
+    all.iter_mut().zip(swapped).for_each(|(partition, to)| partition.brokers = to);
+    // Swaps may have moved preferred leaders.
+    spread_each(&mut all)?;
+    Ok(all.into_iter().map(|partition| partition.brokers).collect())
 }
 
 /// Moves all replicas that are on none of `brokers`, and no other one. `partitions` are all partitions

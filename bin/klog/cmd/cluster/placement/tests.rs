@@ -45,6 +45,18 @@ fn new_broker_gets_its_share_and_no_more() {
 }
 
 #[test]
+fn rebalance_swaps_large_replicas_for_small_ones_once() {
+    let sized = |broker, gib: i64| Replicas { brokers: vec![broker], bytes: gib << 30 };
+    let mut topic = vec![sized(1, 10), sized(1, 10), sized(2, 1), sized(2, 1)];
+    let after = rebalance(std::slice::from_ref(&topic), &plain(1..=2)).unwrap();
+    assert_eq!(after, [[1], [2], [1], [2]]);
+    topic.iter_mut().zip(&after).for_each(|(partition, to)| partition.brokers.clone_from(to));
+    assert_eq!(rebalance(&[topic], &plain(1..=2)).unwrap(), after);
+    let alone = [vec![sized(1, 10)], vec![sized(2, 1)]];
+    assert_eq!(rebalance(&alone, &plain(1..=2)).unwrap(), [[1], [2]], "a swap narrows nothing");
+}
+
+#[test]
 fn small_replicas_move_first() {
     let mut before = replicas(&[&[1], &[1], &[1], &[2]]);
     before[1].bytes = 5;

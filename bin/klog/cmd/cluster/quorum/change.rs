@@ -56,7 +56,9 @@ pub async fn add(
     if quorum.voters.iter().any(|voter| voter.id == id) {
         anyhow::bail!("node {id} is already a voter");
     }
-    let Some(observer) = quorum.observers.iter().find(|observer| observer.id == id) else {
+    // The leader remembers a node's earlier disk for a while.
+    let observers = quorum.observers.iter().filter(|observer| observer.id == id);
+    let Some(observer) = observers.max_by_key(|observer| observer.last_fetch) else {
         return Err(anyhow::anyhow!("node {id} does not read the metadata log")).hint(
             "start it with process.roles=controller and the other controllers in controller.quorum.bootstrap.servers",
         );

@@ -4,16 +4,18 @@ mod findings;
 mod nodes;
 mod partitions;
 mod survey;
+mod voters;
 
 use std::time::{Duration, Instant};
 
-use klog::client::Client;
+use klog::client::{Client, QuorumDescription};
 use serde::Serialize;
 
 use self::nodes::NodeRow;
 use self::partitions::PartitionRow;
 use self::survey::{Controllers, Survey};
 use crate::admin_args::{self, Common};
+use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
 
 pub const HELP: &str = "JSON and plain output have a line for the cluster, for each node and for each partition with a problem.
@@ -82,20 +84,44 @@ impl Look {
     }
 
     fn error(&self) -> Option<anyhow::Error> {
-        findings::error(&self.survey.controllers, &self.nodes, &self.partitions)
+        findings::error(&self.survey.controllers, &self.nodes, &self.partitions).or_else(|| {
+            let found = voters::finding(&self.survey, self.quorum()?)?;
+            Some(advise(anyhow::anyhow!(found.problem), found.hint))
+        })
+    }
+
+    fn quorum(&self) -> Option<&QuorumDescription> {
+        match &self.survey.controllers {
+            Controllers::Quorum(quorum) => Some(quorum),
+            Controllers::Broker(_) | Controllers::Missing | Controllers::Hidden => None,
+        }
+    }
+
+    /// Whether each voter has caught up since the first look. A controller that has just stopped counts as
+    /// online for some seconds.
+    fn has_heard_all(&self, first: &mut Option<i64>) -> bool {
+        let Some((quorum, now)) = self.quorum().and_then(|it| Some((it, voters::time(it)?))) else {
+            return true;
+        };
+        // Another leader has another clock.
+        let since = first.map_or(now, |first| first.min(now));
+        voters::silent_since(quorum, *first.insert(since)).is_none()
     }
 
     /// Looks until nothing is wrong, or the time is over. Says what it waits for.
     async fn when_healthy(common: &Common, wait: Duration) -> anyhow::Result<Look> {
-        let (begun, mut said) = (Instant::now(), String::new());
+        let (begun, mut said, mut first) = (Instant::now(), String::new(), None);
         loop {
             let look = Look::take(common).await;
             let wrong = match &look {
                 Ok(look) => look.error().map(|error| error.to_string()),
                 Err(error) => Some(error.to_string()),
             };
-            let Some(wrong) = wrong.filter(|_| begun.elapsed() < wait) else { return look };
-            if wrong != said {
+            let is_fresh = look.as_ref().is_ok_and(|look| look.has_heard_all(&mut first));
+            if wrong.is_none() && is_fresh || begun.elapsed() >= wait {
+                return look;
+            }
+            if let Some(wrong) = wrong.filter(|wrong| *wrong != said) {
                 note(format!("waiting: {wrong}"));
                 said = wrong;
             }
@@ -107,6 +133,7 @@ impl Look {
 pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> {
     let look = Look::when_healthy(common, wait.unwrap_or_default()).await?;
     let error = look.error();
+    let voters = look.quorum().map_or(1, |quorum| quorum.voters.len());
     let Look { client, survey, nodes, partitions } = look;
     summary(&client, &survey, &partitions, common.format)?;
     let mut rows = Rows::new(common.format);
@@ -115,6 +142,9 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     }
     rows.finish()?;
     print_partitions(&partitions, common.format)?;
+    if voters % 2 == 0 {
+        note(format!("{voters} voters survive no more losses than {}", voters - 1));
+    }
     error.map_or(Ok(()), Err)
 }
 

@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
+use std::io::Write;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use harness::checkout::klog;
-use harness::process::{Finished, run};
-use harness::signal::{self, Signal};
-use harness::wait::{PATIENCE, until};
+use crate::checkout::klog;
+use crate::process::{Finished, run};
+use crate::signal::{self, Signal};
+use crate::wait::{PATIENCE, until};
 use serde_json::Value;
 use tempfile::TempDir;
 
 /// The topic of all tests.
 pub const TOPIC: &str = "t";
-const NODES: usize = 5;
+const NODES: usize = 8;
 
 pub struct Nodes {
     home: TempDir,
@@ -25,6 +26,12 @@ pub struct Nodes {
     running: BTreeMap<usize, Child>,
     /// The records that were acknowledged.
     pub written: usize,
+}
+
+impl Default for Nodes {
+    fn default() -> Nodes {
+        Nodes::new()
+    }
 }
 
 impl Nodes {
@@ -86,6 +93,9 @@ impl Nodes {
     }
 
     pub fn spawn(&mut self, node: usize, command: &mut Command) {
+        let earlier =
+            File::options().create(true).append(true).open(self.path(&format!("{node}.old")));
+        earlier.unwrap().write_all(self.log(node).as_bytes()).unwrap();
         let file = |ending: &str| File::create(self.path(&format!("{node}.{ending}"))).unwrap();
         let child = command.stdout(file("out")).stderr(file("log")).spawn().unwrap();
         assert!(self.running.insert(node, child).is_none(), "node {node} runs twice");
@@ -135,14 +145,25 @@ impl Nodes {
     }
 
     pub fn listens(&self, node: usize) -> bool {
-        let said = fs::read_to_string(self.path(&format!("{node}.out"))).unwrap();
-        said.contains("listening on")
+        self.printed(node).contains("listening on")
+    }
+
+    fn printed(&self, node: usize) -> String {
+        fs::read_to_string(self.path(&format!("{node}.out"))).unwrap()
+    }
+
+    /// The nodes that were started, and not stopped by the test.
+    pub fn running(&self) -> Vec<usize> {
+        self.running.keys().copied().collect()
+    }
+
+    pub fn has_ended(&mut self, node: usize) -> bool {
+        self.running.get_mut(&node).unwrap().try_wait().unwrap().is_some()
     }
 
     pub fn until_listening(&mut self, node: usize) {
         until(&format!("node {node} listens"), || {
-            let ended = self.running.get_mut(&node).unwrap().try_wait().unwrap();
-            assert!(ended.is_none(), "node {node} has ended");
+            assert!(!self.has_ended(node), "node {node} has ended");
             self.listens(node).then_some(())
         });
     }
@@ -168,12 +189,14 @@ impl Nodes {
 
     pub fn stop(&mut self, node: usize) {
         self.signal(node, Signal::TERM);
-        self.running.remove(&node).unwrap().wait().unwrap();
+        until(&format!("node {node} stops"), || self.has_ended(node).then_some(()));
+        self.running.remove(&node);
     }
 
     pub fn kill(&mut self, node: usize) {
-        self.signal(node, Signal::KILL);
-        self.running.remove(&node).unwrap().wait().unwrap();
+        let mut child = self.running.remove(&node).unwrap();
+        child.kill().unwrap();
+        child.wait().unwrap();
     }
 
     /// Kills a node, and takes its disk away.
@@ -190,6 +213,14 @@ impl Nodes {
         copy
     }
 
+    /// The same while the node runs.
+    pub fn snapshot(&self, node: usize) -> PathBuf {
+        self.signal(node, Signal::STOP);
+        let copy = self.back_up(node);
+        self.signal(node, Signal::CONT);
+        copy
+    }
+
     pub fn restore(&self, node: usize, copy: &Path) {
         fs::remove_dir_all(self.dir(node)).unwrap();
         fs::rename(copy, self.dir(node)).unwrap();
@@ -197,7 +228,8 @@ impl Nodes {
 
     /// The nodes that serve clients.
     pub fn bootstrap(&self) -> String {
-        let serving = self.running.keys().filter(|node| self.listens(**node));
+        let serving =
+            self.running.keys().filter(|node| self.printed(**node).contains(self.at(**node)));
         serving.map(|node| self.at(*node)).collect::<Vec<_>>().join(",")
     }
 
@@ -205,10 +237,15 @@ impl Nodes {
         self.klog_with(arguments, b"")
     }
 
-    fn klog_with(&self, arguments: &str, input: &[u8]) -> Finished {
+    pub fn klog_with(&self, arguments: &str, input: &[u8]) -> Finished {
         let mut command = klog();
         command.args(arguments.split_whitespace()).args(["-b", &self.bootstrap()]);
         run(&mut command, input, PATIENCE)
+    }
+
+    /// Runs a command that needs no cluster.
+    pub fn klog_alone(&self, arguments: &str) -> Finished {
+        run(klog().args(arguments.split_whitespace()).current_dir(self.home.path()), b"", PATIENCE)
     }
 
     pub fn json(&self, arguments: &str) -> Vec<Value> {
@@ -282,7 +319,12 @@ impl Drop for Nodes {
             let _ = child.wait();
         }
         if std::thread::panicking() {
-            (1..=NODES).for_each(|node| println!("node {node}:\n{}", self.log(node)));
+            for node in 1..=NODES {
+                let earlier = fs::read_to_string(self.path(&format!("{node}.old")));
+                let Ok(log) = earlier.map(|earlier| earlier + &self.log(node)) else { continue };
+                let lines = Vec::from_iter(log.lines());
+                println!("node {node}:\n{}", lines[lines.len().saturating_sub(60)..].join("\n"));
+            }
         }
     }
 }
@@ -291,8 +333,10 @@ impl Drop for Nodes {
 fn free_addresses() -> (String, String) {
     static GIVEN: AtomicU16 = AtomicU16::new(0);
     loop {
-        let nth = (std::process::id() as u16).wrapping_add(GIVEN.fetch_add(1, Ordering::Relaxed));
-        let [one, other] = [7000, 8000].map(|first| format!("127.0.0.1:{}", first + nth % 1000));
+        // Each process has a host of its own: a stopped node does not hold its ports.
+        let [.., high, low] = std::process::id().to_be_bytes();
+        let (host, nth) = (format!("127.{high}.{low}.1"), GIVEN.fetch_add(1, Ordering::Relaxed));
+        let [one, other] = [7000, 8000].map(|first| format!("{host}:{}", first + nth % 1000));
         if TcpListener::bind(&one).is_ok() && TcpListener::bind(&other).is_ok() {
             return (one, other);
         }
