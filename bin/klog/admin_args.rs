@@ -10,6 +10,7 @@ use crate::connect::{self, Properties};
 use crate::exit::{Ended, advise, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::ListFormat;
+use crate::record::printable_message;
 use crate::signals::Signals;
 
 /// Options of every subcommand.
@@ -89,7 +90,9 @@ impl Destroy {
             let error = usage(format!("no terminal to ask on: {action}?"));
             return Err(advise(error, "--yes confirms this; --dry-run only shows the changes"));
         }
-        anstream::eprint!("{action}? [y/N] ");
+        let servers = connect::connected_servers().and_then(<[_]>::first);
+        let place = servers.map_or(String::new(), |server| format!("cluster at {server}: "));
+        anstream::eprint!("{place}{}? [y/N] ", printable_message(action));
         let answer = read_answer().await.context("cannot read the answer")?;
         match answer.trim() {
             "y" | "Y" | "yes" => Ok(()),

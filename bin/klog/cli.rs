@@ -11,7 +11,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
     acls, cluster, completions, consume, dump_segment, groups, help, man, perf_test, produce,
-    quotas, serve, simulate, topics, transactions, users,
+    quotas, serve, simulate, tokens, topics, transactions, users,
 };
 use crate::exit::{self, Hint as _, Kind, usage};
 use crate::logging::{self, Color, LogArgs, set_color};
@@ -57,6 +57,7 @@ enum Command {
     Acls(acls::Args),
     Cluster(cluster::Args),
     Users(users::Args),
+    Tokens(tokens::Args),
     Quotas(quotas::Args),
     DumpSegment(dump_segment::Args),
     PerfTest(perf_test::Args),
@@ -93,6 +94,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Transactions(args) => transactions::run(args, &cli.log),
         Command::Acls(args) => acls::run(args, &cli.log),
         Command::Cluster(args) => cluster::run(args, &cli.log),
+        Command::Tokens(args) => tokens::run(args, &cli.log),
         Command::Users(args) => users::run(args, &cli.log),
         Command::Quotas(args) => quotas::run(args, &cli.log),
         Command::DumpSegment(args) => dump_segment::run(args, &cli.log),

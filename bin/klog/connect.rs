@@ -1,6 +1,7 @@
 //! Connects a client as the options say, and adds hints to the client's errors.
 
-use std::sync::Arc;
+use std::error::Error;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -22,6 +23,8 @@ use crate::security::protocol_hint;
 const USUAL: Duration = Duration::from_millis(300);
 /// A longer wait is explained to the user.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+static BOOTSTRAP: OnceLock<Vec<String>> = OnceLock::new();
 
 /// Client properties: those of the file first, then -X, then the other options.
 pub struct Properties {
@@ -56,9 +59,8 @@ impl Properties {
         entries.extend(args.properties.iter().cloned());
         if !args.bootstrap_server.is_empty() {
             let servers = ("bootstrap.servers".into(), args.bootstrap_server.join(","));
-            // KLOG_BOOTSTRAP_SERVERS may name another cluster than the profile.
-            let is_typed = || std::env::args_os().any(|word| names_servers(&word));
-            match profile.is_none() || is_typed() {
+            // KLOG_BOOTSTRAP_SERVERS is only a default: a file or -X may name another cluster.
+            match std::env::args_os().any(|word| names_servers(&word)) {
                 true => entries.push(servers),
                 false => entries.insert(0, servers),
             }
@@ -165,7 +167,33 @@ pub async fn connect(config: ClientConfig, patience: Option<Duration>) -> anyhow
             None => explain_wait(connecting, &config).await,
         },
     };
-    connected.map_err(explain)
+    let client = connected.map_err(explain)?;
+    BOOTSTRAP.get_or_init(|| config.bootstrap.clone());
+    Ok(client)
+}
+
+/// The bootstrap servers of the cluster that the command has connected to.
+pub fn connected_servers() -> Option<&'static [String]> {
+    BOOTSTRAP.get().map(Vec::as_slice)
+}
+
+/// The address behind an error, if it does not answer and a broker has named it.
+fn advertised_address<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a str> {
+    let connection = |cause: &'a (dyn Error + 'static)| {
+        let shared = || cause.downcast_ref::<Arc<ClientError>>().map(|shared| &**shared);
+        match cause.downcast_ref::<ClientError>().or_else(shared) {
+            Some(ClientError::Connection(cause)) => Some(cause),
+            _ => cause.downcast_ref::<ConnectionError>(),
+        }
+    };
+    let cause =
+        std::iter::successors(Some(error), |error| (*error).source()).find_map(connection)?;
+    let (ConnectionError::Connect { address, .. } | ConnectionError::Resolve { address, .. }) =
+        cause
+    else {
+        return None;
+    };
+    (cause.security().is_none() && !connected_servers()?.contains(address)).then_some(address)
 }
 
 async fn explain_wait(
@@ -196,8 +224,8 @@ async fn refusal(servers: &[String]) -> Option<ConnectionError> {
 }
 
 /// An error with its causes, for the log.
-fn in_one_line(error: &dyn std::error::Error) -> String {
-    let causes = std::iter::successors(Some(error), |error| error.source());
+fn in_one_line(error: &dyn Error) -> String {
+    let causes = std::iter::successors(Some(error), |error| (*error).source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
@@ -273,6 +301,17 @@ impl Failure {
     }
 
     fn hint(&self) -> Option<String> {
+        let error: &(dyn Error + 'static) = match self {
+            Failure::Client(error) => error,
+            Failure::Produce(error) => error,
+            Failure::Consume(error) => error,
+            Failure::Transaction(error) => error,
+        };
+        if let Some(address) = advertised_address(error) {
+            return Some(format!(
+                "the cluster advertises {address} for this broker; if the broker runs, its advertised.listeners must name an address that this machine can reach"
+            ));
+        }
         let code = match self {
             Failure::Client(error) => match error {
                 ClientError::Unreachable { cause: Some(cause), .. }
@@ -339,7 +378,9 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::ClusterAuthorizationFailed | ErrorCode::TransactionalIdAuthorizationFailed => {
             Some("klog's log names the `klog acls` command that allows this")
         }
-        ErrorCode::InvalidReplicationFactor => Some("-r is at most the number of brokers"),
+        ErrorCode::InvalidReplicationFactor => Some(
+            "a topic has at most one replica on each running broker; without a number of its own, it gets the brokers' default.replication.factor",
+        ),
         ErrorCode::InvalidConfig => {
             Some("`klog topics configs TOPIC --all` lists all configs, for any topic")
         }

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::builder::styling::{AnsiColor, Style};
 
 use crate::output::{close_stderr, message};
+use crate::record::printable_message;
 
 /// How a command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,7 +168,7 @@ fn lines(error: &anyhow::Error) -> Vec<String> {
     }
     let hint = error.chain().find_map(|cause| cause.downcast_ref::<Advised>());
     out.extend(hint.map(|advised| format!("hint: {}", advised.hint)));
-    out
+    out.iter().map(|line| printable_message(line)).collect()
 }
 
 /// Colours `klog:` and `hint:`. anstream removes the colours where they are not wanted.

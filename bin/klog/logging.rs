@@ -1,18 +1,25 @@
 //! The log, on stderr, and the options that all commands share.
 
+use std::fmt::Debug;
 use std::io::IsTerminal as _;
 
 use clap::{ArgAction, Args, ValueEnum};
+use klog::base::shortened;
 use klog::broker::{Loggers, ROOT_LOGGER};
 use tracing::Subscriber;
+use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
+use tracing_subscriber::field::MakeExt as _;
 use tracing_subscriber::filter::Targets;
+use tracing_subscriber::fmt::FormatFields;
+use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{fmt, reload};
 
 use crate::output::{self, LogWriter};
+use crate::record::printable;
 
 /// Options of all commands.
 #[derive(Args, Debug, Clone)]
@@ -68,6 +75,8 @@ pub enum Color {
     /// Never
     Never,
 }
+
+const MAX_FIELD_BYTES: usize = 4096;
 
 /// The modules of a broker that log, with dots, as Kafka's tools name loggers.
 const MODULES: [&str; 6] =
@@ -127,10 +136,20 @@ fn filter(levels: &[(&'static str, LevelFilter)]) -> Targets {
 }
 
 fn lines<S: Subscriber + for<'a> LookupSpan<'a>>()
--> fmt::Layer<S, fmt::format::DefaultFields, fmt::format::Format, fn() -> LogWriter> {
+-> fmt::Layer<S, impl for<'a> FormatFields<'a>, fmt::format::Format, fn() -> LogWriter> {
     let coloured = anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never;
     let writer: fn() -> LogWriter = || LogWriter;
-    fmt::layer().with_writer(writer).with_ansi(coloured)
+    let fields = fmt::format::debug_fn(write_field).delimited(" ");
+    fmt::layer().fmt_fields(fields).with_writer(writer).with_ansi(coloured)
+}
+
+/// Clients choose many of the names in the log, so no field can end its line or fill the disk.
+fn write_field(out: &mut Writer<'_>, field: &Field, value: &dyn Debug) -> std::fmt::Result {
+    let text = printable(shortened(&format!("{value:?}"), MAX_FIELD_BYTES).as_bytes());
+    match field.name() {
+        "message" => out.write_str(&text),
+        name => write!(out, "{name}={text}"),
+    }
 }
 
 /// Applies `--color` to all output.

@@ -8,6 +8,7 @@ use bytestring::ByteString;
 use imbl::OrdMap;
 
 use super::acl::{Acl, Operation, PatternType, Permission, ResourceType, WILDCARD};
+use super::acl_host::AclHost;
 use super::principal::Principal;
 
 const EVERYONE: Principal =
@@ -18,6 +19,8 @@ const EVERYONE: Principal =
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AclIndex {
     by_type: OrdMap<ResourceType, Patterns>,
+    /// The number of ACLs that allow a principal something on a type of resource.
+    grants: OrdMap<(ResourceType, Principal), usize>,
 }
 
 /// The ACLs for one type of resource.
@@ -35,34 +38,8 @@ type Rules = Arc<BTreeMap<Principal, Vec<Rule>>>;
 #[derive(Clone, Debug, PartialEq)]
 struct Rule {
     acl: Arc<Acl>,
-    host: Host,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Host {
-    Any,
-    One(IpAddr),
-    /// The ACL names no address, so it matches no client.
-    None,
-}
-
-impl Host {
-    fn parse(text: &str) -> Host {
-        match text {
-            WILDCARD => Host::Any,
-            text => {
-                text.parse().map_or(Host::None, |address: IpAddr| Host::One(address.to_canonical()))
-            }
-        }
-    }
-
-    fn matches(self, client: IpAddr) -> bool {
-        match self {
-            Host::Any => true,
-            Host::One(address) => address == client,
-            Host::None => false,
-        }
-    }
+    /// `None` matches no client.
+    host: Option<AclHost>,
 }
 
 /// A client that asks for something.
@@ -85,6 +62,9 @@ pub enum Verdict {
 
 impl AclIndex {
     pub fn insert(&mut self, acl: Arc<Acl>) {
+        if acl.permission == Permission::Allow {
+            *self.grants.entry((acl.resource, acl.principal.clone())).or_default() += 1;
+        }
         let patterns = self.by_type.entry(acl.resource).or_default();
         let rules = match acl.pattern {
             PatternType::Literal => patterns.literal.entry(acl.name.clone()).or_default(),
@@ -95,7 +75,7 @@ impl AclIndex {
         }
         let own = Arc::make_mut(rules).entry(acl.principal.clone()).or_default();
         let at = own.partition_point(|rule| rule.acl < acl);
-        own.insert(at, Rule { host: Host::parse(&acl.host), acl });
+        own.insert(at, Rule { host: AclHost::parse(&acl.host).ok(), acl });
     }
 
     pub fn contains(&self, acl: &Acl) -> bool {
@@ -126,6 +106,12 @@ impl AclIndex {
         if let Some(own) = rules.get_mut(&acl.principal) {
             if let Some(at) = own.iter().position(|rule| *rule.acl == *acl) {
                 own.remove(at);
+                let key = (acl.resource, acl.principal.clone());
+                match self.grants.get_mut(&key).filter(|_| acl.permission == Permission::Allow) {
+                    Some(1) => drop(self.grants.remove(&key)),
+                    Some(count) => *count -= 1,
+                    None => {}
+                }
             }
             if own.is_empty() {
                 rules.remove(&acl.principal);
@@ -158,7 +144,6 @@ impl AclIndex {
         resource: ResourceType,
         name: &str,
     ) -> Verdict {
-        let client = Client { address: client.address.to_canonical(), ..client };
         let (mut has_acls, mut allowed) = (false, None);
         for rules in self.by_type.get(&resource).into_iter().flat_map(|it| it.matching(name)) {
             has_acls = true;
@@ -176,6 +161,12 @@ impl AclIndex {
         }
     }
 
+    /// Whether an ACL allows a principal anything on a type of resource, from any address.
+    pub fn has_grants(&self, principal: &Principal, resource: ResourceType) -> bool {
+        let has = |principal: Principal| self.grants.contains_key(&(resource, principal));
+        has(principal.clone()) || has(EVERYONE)
+    }
+
     /// A rule that allows an operation on at least one resource of a type, where no ban takes it
     /// back.
     pub fn decide_for_any(
@@ -184,8 +175,10 @@ impl AclIndex {
         wanted: Operation,
         resource: ResourceType,
     ) -> Option<Arc<Acl>> {
-        let client = Client { address: client.address.to_canonical(), ..client };
         let patterns = self.by_type.get(&resource)?;
+        if !self.has_grants(client.principal, resource) {
+            return None;
+        }
         let find = |rules: &Rules, permission| -> Option<Arc<Acl>> {
             let exact = |rule: &&Rule| {
                 matches!(rule.acl.operation, Operation::All) || rule.acl.operation == wanted
@@ -226,7 +219,7 @@ impl Patterns {
 fn rules_for<'a>(rules: &'a Rules, client: Client<'_>) -> impl Iterator<Item = &'a Rule> {
     let of = [rules.get(client.principal), rules.get(&EVERYONE)];
     let matching = of.into_iter().flatten().flatten();
-    matching.filter(move |rule| rule.host.matches(client.address))
+    matching.filter(move |rule| rule.host.is_some_and(|host| host.matches(client.address)))
 }
 
 #[cfg(test)]

@@ -87,7 +87,11 @@ pub fn parse_jaas(text: &str) -> Result<JaasLogin, JaasError> {
             }
             Some(_) => {}
         }
-        let name = scanner.word().to_owned();
+        let name = match scanner.peek() {
+            // A name with an @ needs quotes.
+            Some('"' | '\'') => scanner.value()?,
+            _ => scanner.word().to_owned(),
+        };
         scanner.skip_space()?;
         if name.is_empty() || scanner.peek() != Some('=') {
             return Err(scanner.fault(start, "`name=\"value\"` or `;`"));

@@ -7,6 +7,7 @@
 
 mod acl;
 mod acl_filter;
+mod acl_host;
 mod acl_index;
 mod client;
 mod delegation_token;
@@ -29,6 +30,7 @@ pub use acl::{
     Acl, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType, WILDCARD, target,
 };
 pub use acl_filter::{AclFilter, PatternFilter, optional};
+pub use acl_host::{AclHost, InvalidHost};
 pub use acl_index::{AclIndex, Client, Verdict};
 pub use client::{SaslClient, SaslCredentials, SaslError};
 pub use delegation_token::{token_credential, token_hmac};

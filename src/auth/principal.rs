@@ -30,6 +30,18 @@ impl Principal {
         Some(Principal { kind: kind.into(), name: name.into() })
     }
 
+    /// The reason why no client can be this principal, if there is one.
+    pub fn mismatch(&self) -> Option<String> {
+        let Principal { kind, name } = self;
+        if *kind != "User" {
+            return Some(format!(
+                "{self} matches no client: every client is a User, as in User:{name}"
+            ));
+        }
+        (name.trim() != &**name)
+            .then(|| format!("'{self}' matches no client: remove the spaces around the name"))
+    }
+
     /// Kafka's `DefaultPrincipalData` in version 0, for a request that a broker forwards.
     /// `by_token` says whether the client logged in with a delegation token.
     pub fn to_forwarded(&self, by_token: bool) -> Bytes {

@@ -1,5 +1,6 @@
 //! Parts of log lines and error messages: causes, and commands to copy into a shell.
 
+use std::borrow::Cow;
 use std::error::Error;
 use std::path::Path;
 
@@ -13,6 +14,15 @@ pub fn with_causes(error: &dyn Error) -> String {
         cause = error.source();
     }
     text
+}
+
+/// The beginning of a long text, with the text's length.
+pub fn shortened(text: &str, max_bytes: usize) -> Cow<'_, str> {
+    match text.len() > max_bytes {
+        true => format!("{}… ({} bytes)", &text[..text.floor_char_boundary(max_bytes)], text.len())
+            .into(),
+        false => text.into(),
+    }
 }
 
 /// The command that repairs the partition in `folder` in place, keeping its undamaged batches.

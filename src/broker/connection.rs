@@ -190,7 +190,7 @@ async fn receive(
         }
         let (dispatched, duration) = match admitted {
             Ok(Admitted::Request(principal)) => {
-                let throttle = (has_quotas && node.quotas.is_active())
+                let throttle = (has_quotas && node.quotas.is_active() && !session.awaits_login())
                     .then(|| queue.shared.throttle.get_or_init(Arc::default).clone());
                 let origin = Origin {
                     peer,

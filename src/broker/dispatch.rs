@@ -20,8 +20,11 @@ use super::reply::{Answer, Reply, frame};
 use super::{handlers, quirks};
 use crate::auth::Principal;
 use crate::base::Cursor;
+use crate::meta::Image;
 use crate::net::ListenerName;
 use crate::os::Chunk;
+use crate::wire::envelope::EnvelopeRequest;
+use crate::wire::produce::ProduceRequest;
 use crate::wire::{Api, DecodeError, EncodeError, Request, RequestHeader, decode_client_id};
 
 /// A request with its context.
@@ -37,6 +40,8 @@ pub struct Call<R> {
     pub request: R,
     /// `None` if the client has no quotas.
     pub quota: Option<Arc<RequestQuota>>,
+    /// The metadata against which the client's rights were checked; `None` without an authorizer.
+    pub checked_image: Option<Arc<Image>>,
 }
 
 /// The connection that a request came from.
@@ -91,13 +96,18 @@ pub type HeavyJob = Box<dyn FnOnce() -> Result<Dispatched, Refusal> + Send>;
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
     /// An unknown API, or an unsupported version of it.
-    #[error("unsupported version {version} of API {key}; see ApiVersions")]
-    NotServed { key: i16, version: i16 },
+    #[error("unsupported version {version} of {}, from client {client_id:?}; see ApiVersions", api_name(*key))]
+    NotServed { key: i16, version: i16, client_id: ByteString },
     /// A request that is too large for an API without records.
     #[error(
-        "a request of API {key} has {size} bytes; requests without records may have {MAX_BYTES_WITHOUT_RECORDS}"
+        "a request of {} has {size} bytes; requests without records may have {MAX_BYTES_WITHOUT_RECORDS}", api_name(*key)
     )]
     TooLarge { key: i16, size: usize },
+    /// A short request that asks for a long response.
+    #[error(
+        "a request of {api} repeats its resources {count} times; the limit is {MAX_REPETITIONS}"
+    )]
+    Repetitive { api: &'static str, count: usize },
     /// The client has not logged in.
     #[error(transparent)]
     Login(#[from] LoginError),
@@ -121,6 +131,10 @@ pub enum Refusal {
 /// The largest request without records. 100,000 partitions take half of it. Decoded lists may take
 /// many times as much memory.
 const MAX_BYTES_WITHOUT_RECORDS: usize = 8 << 20;
+
+/// An Envelope adds its client's principal and address to a request.
+const ENVELOPE_BYTES: usize = 128 << 10;
+const MAX_REPETITIONS: usize = 16;
 
 /// The changes of delegation tokens.
 const TOKEN_APIS: [i16; 3] = [38, 39, 40];
@@ -224,11 +238,17 @@ serve! { SERVED, handlers;
     consumer_group_describe::ConsumerGroupDescribeRequest, 0..=1;
     list_config_resources::ListConfigResourcesRequest, 0..=1;
     describe_topic_partitions::DescribeTopicPartitionsRequest, 0..=0;
+    unregister_controller::UnregisterControllerRequest, 0..=0;
 }
 
 /// The served API with this key.
 pub fn served(key: i16) -> Option<&'static Served> {
     SERVED.iter().find(|served| served.api.key == key)
+}
+
+fn api_name(key: i16) -> String {
+    let known = SERVED.iter().chain(controller_served()).find(|served| served.api.key == key);
+    known.map_or_else(|| format!("API {key}"), |served| format!("{} (API {key})", served.api.name))
 }
 
 /// Decodes a frame and calls the request's handler.
@@ -241,6 +261,14 @@ pub fn dispatch(node: &Arc<Node>, origin: Origin, bytes: Bytes) -> Result<Dispat
     let mut input = Cursor::new(bytes);
     let header = RequestHeader::decode(&mut input)?;
     let (key, version) = (header.api_key, header.api_version);
+    let limit = match key {
+        _ if key == ProduceRequest::API.key => usize::MAX,
+        _ if key == EnvelopeRequest::API.key => MAX_BYTES_WITHOUT_RECORDS + ENVELOPE_BYTES,
+        _ => MAX_BYTES_WITHOUT_RECORDS,
+    };
+    if size > limit {
+        return Err(Refusal::TooLarge { key, size });
+    }
     // The controller would not know how the client has logged in.
     let is_refused = TOKEN_APIS.contains(&key) && !origin.may_use_tokens();
     if let Some(whole) = whole.filter(|_| !is_refused && is_forwarded(&header, input.rest())) {
@@ -264,15 +292,16 @@ pub fn dispatch(node: &Arc<Node>, origin: Origin, bytes: Bytes) -> Result<Dispat
         }
         _ => served(key),
     };
-    let served = served.ok_or(Refusal::NotServed { key, version })?;
+    let not_served = || {
+        let client_id = decode_client_id(false, &mut Cursor::new(input.rest().clone()));
+        Refusal::NotServed { key, version, client_id: client_id.ok().flatten().unwrap_or_default() }
+    };
+    let served = served.ok_or_else(not_served)?;
     if !(served.min..=served.max).contains(&version) {
         if key == crate::wire::api_versions::ApiVersionsRequest::API.key {
             return Ok(handlers::api_versions::unsupported(header.correlation_id)?);
         }
-        return Err(Refusal::NotServed { key, version });
-    }
-    if size > MAX_BYTES_WITHOUT_RECORDS && key != crate::wire::produce::ProduceRequest::API.key {
-        return Err(Refusal::TooLarge { key, size });
+        return Err(not_served());
     }
     (served.handle)(node, origin, header, input.rest().clone())
 }
@@ -293,6 +322,10 @@ where
     let client_id = decode_client_id(R::API.flexible(version), &mut input)?;
     let body = quirks::normalize_request(header.api_key, version, input.rest().clone());
     let request = R::decode(version, body)?;
+    let count = request.repetitions();
+    if count > MAX_REPETITIONS {
+        return Err(Refusal::Repetitive { api: R::API.name, count });
+    }
     let access = Access::new::<R>(node, &origin, version);
     let quota = origin.throttle.as_ref().and_then(|throttle| {
         let quota =
@@ -300,8 +333,15 @@ where
         quota.begin(R::API.key, version, size).then_some(quota)
     });
     let start = quota.as_ref().map(|_| Instant::now());
-    let call =
-        Call { node: node.clone(), origin, client_id, version, request, quota: quota.clone() };
+    let call = Call {
+        node: node.clone(),
+        origin,
+        client_id,
+        version,
+        request,
+        quota: quota.clone(),
+        checked_image: None,
+    };
     let reply = match access {
         Some(access) => guard(&access, call, handler),
         None => handler(call),

@@ -3,9 +3,12 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::node::Node;
-use crate::config::{BrokerConfig, ConsumerGroupConfig, TopicConfig, topic_key};
+use crate::config::{
+    BrokerConfig, ConsumerGroupConfig, IgnoredProtections, TopicConfig, topic_key,
+};
 use crate::meta::UNCLEAN_ELECTIONS;
 use crate::meta::{ConfigResource, Image, ResourceKind};
 use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
@@ -58,6 +61,31 @@ pub fn log_overruled_configs(node: &Node) {
     if let Some(own) = config.unused.get(UNCLEAN_ELECTIONS).filter(|_| image.brokers().len() > 0) {
         warn(UNCLEAN_ELECTIONS, own, of_cluster(UNCLEAN_ELECTIONS).as_deref().unwrap_or("false"));
     }
+}
+
+/// Refuses stored security settings that differ from the node's own. Logs those that a controller of
+/// Apache Kafka accepts later.
+///
+/// # Errors
+/// The settings that the node would ignore.
+pub fn check_protections(node: &Arc<Node>) -> Result<(), IgnoredProtections> {
+    let (config, store) = (node.config.clone(), node.store.clone());
+    let mut changes = store.changes();
+    let check = move || config.check_stored(store.image().broker_configs(config.node_id));
+    check()?;
+    tokio::spawn(node.stopping.clone().run_until_cancelled_owned(async move {
+        let mut last = Ok(());
+        while changes.changed().await.is_ok() {
+            let checked = check();
+            if let Err(error) = &checked
+                && checked != last
+            {
+                tracing::error!("{error}. Without this, the node will not start again");
+            }
+            last = checked;
+        }
+    }));
+    Ok(())
 }
 
 /// Applies the connection limits that were set at run time, as far as the file descriptors suffice.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::controller;
 use super::node::Node;
 use crate::auth::PrincipalRules;
 use crate::base::{Millis, utc_time};
@@ -141,19 +142,27 @@ fn settings(
     })
 }
 
+/// The host under which clients and other nodes know a listener.
+pub fn advertised_host(config: &BrokerConfig, listener: &Address) -> String {
+    if config.controller_listeners.contains(&listener.name) {
+        return controller::advertised_host(config, listener).to_owned();
+    }
+    let advertised = match &*config.advertised_listeners {
+        [only] if config.listeners.len() == 1 => only,
+        all => all.iter().find(|it| it.name == listener.name).unwrap_or(listener),
+    };
+    advertised.host.clone()
+}
+
 impl SecuredListener {
     /// Clients refuse a certificate without the name that they connect to.
     fn warn_of_other_names(&self, config: &BrokerConfig, listener: &Address) {
         let certificate = self.tls.certificate();
-        let advertised = match &*config.advertised_listeners {
-            [only] if config.listeners.len() == 1 => only,
-            all => all.iter().find(|it| it.name == self.name).unwrap_or(listener),
-        };
-        if !certificate.is_for(&advertised.host) {
+        let host = advertised_host(config, listener);
+        if !certificate.is_for(&host) {
             tracing::warn!(
                 listener = self.name,
-                "clients connect to {}, but the certificate is for {}: they will refuse it, unless they do not check names",
-                advertised.host,
+                "clients connect to {host}, but the certificate is for {}: they will refuse it, unless they do not check names",
                 if certificate.names.is_empty() {
                     "no name".into()
                 } else {

@@ -50,6 +50,7 @@ mod reply;
 mod request_stats;
 mod retention;
 mod scrub;
+mod self_check;
 mod shutdown;
 mod start;
 mod start_error;
@@ -68,6 +69,7 @@ pub use listener_tls::{ListenerTlsError, SecuredListener, load as load_certifica
 pub use loggers::{Loggers, ROOT as ROOT_LOGGER};
 pub use metrics::{TokenError, check_token as check_metrics_token};
 pub use node_links::NodeLinks;
+pub use self_check::{SelfRefusal, check as check_self};
 pub use start::Broker;
 pub use start_error::StartError;
 pub use takeover::{TakeoverError, adopt_id, find as find_takeover, warnings as takeover_warnings};

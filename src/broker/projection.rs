@@ -49,7 +49,7 @@ async fn follow(
 ) -> Result<(), ProjectionError> {
     let id = node.config.node_id;
     let now = || node.os.clock.now().0;
-    let mut projection = Projection::connect(ensemble).await?;
+    let mut projection = Projection::connect(ensemble, &node.cluster_id).await?;
     let mut changes = node.store.changes();
     let mut terms = store.map(ControllerStore::terms);
     if node.config.roles.contains(&"broker") {

@@ -270,6 +270,7 @@ impl Broker {
             this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
         let opening = Instant::now();
+        dynamic_config::check_protections(&node).inspect_err(|_| this.abandon())?;
         dynamic_config::log_unused_configs(&node.config, &node.image());
         dynamic_config::log_overruled_configs(&node);
         dynamic_config::apply_connection_limits(&node);

@@ -7,7 +7,7 @@ use super::controller::IdentityError;
 use super::listener_tls::ListenerTlsError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
-use crate::config::ConfigError;
+use crate::config::{ConfigError, IgnoredProtections};
 use crate::log::file_names::META_PROPERTIES;
 use crate::log::{LogDirError, MetaProperties, StorageError};
 use crate::net::BindError;
@@ -61,6 +61,9 @@ pub enum StartError {
     /// The cluster of a Kafka with ZooKeeper cannot be taken over.
     #[error("cannot take over the Kafka cluster in zookeeper.connect")]
     Takeover(#[from] TakeoverError),
+    /// The node would drop a protection.
+    #[error(transparent)]
+    Unprotected(#[from] IgnoredProtections),
     /// The metadata cannot be loaded.
     #[error("cannot load the cluster's metadata")]
     Metadata(#[from] MetadataError),

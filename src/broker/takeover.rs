@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use crate::base::TopicId;
-use crate::config::{BrokerConfig, Source};
+use crate::config::{BrokerConfig, IgnoredProtections, Source};
 use crate::log::read_meta_properties;
 use crate::log::{LogDir, LogDirError, MetaProperties, MetaPropertiesFile, StorageError};
 use crate::os::Os;
@@ -22,6 +22,8 @@ pub enum TakeoverError {
     Foreign { folder: PathBuf, found: String, wanted: String },
     #[error("{folder} has no data of the Kafka cluster in zookeeper.connect", folder = .0.display())]
     Empty(PathBuf),
+    #[error(transparent)]
+    Unprotected(#[from] IgnoredProtections),
     #[error(transparent)]
     Storage(#[from] StorageError),
 }
@@ -82,6 +84,7 @@ pub async fn find(config: &BrokerConfig, os: &Os) -> Result<Option<OldCluster>, 
         let (folder, found) = (folder.into(), properties.cluster_id);
         return Err(TakeoverError::Foreign { folder, found, wanted: old.id });
     }
+    config.check_stored(old.broker_configs(config.node_id).iter())?;
     Ok(Some(old))
 }
 

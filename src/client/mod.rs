@@ -48,12 +48,12 @@ mod runtime;
 pub use admin::{
     ActiveProducer, Admin, BatchChecksum, BrokerInfo, ClientQuota, ClusterDescription,
     ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource, CreatedTopic,
-    FeatureDowngrade, FeatureUpdate, Features, FencedProducer, FirstRecord, GroupDescription,
-    GroupListing, GroupMember, GroupState, GroupType, ListedOffset, LogDir, LogDirPartition,
-    MemberAssignment, NewTopic, OffsetRange, OffsetSpec, OpenTransaction, PartitionDescription,
-    QuorumDescription, QuorumEndpoint, QuorumReplica, Reassignment, RegisteredBroker,
-    ReplicaBatches, ReplicaMove, ScramUser, TopicDescription, TopicListing, TransactionDescription,
-    TransactionFilter, TransactionListing, TransactionState,
+    DelegationToken, FeatureDowngrade, FeatureUpdate, Features, FencedProducer, FirstRecord,
+    GroupDescription, GroupListing, GroupMember, GroupState, GroupType, ListedOffset, LogDir,
+    LogDirPartition, MemberAssignment, NewTopic, OffsetRange, OffsetSpec, OpenTransaction,
+    PartitionDescription, QuorumDescription, QuorumEndpoint, QuorumReplica, Reassignment,
+    RegisteredBroker, ReplicaBatches, ReplicaMove, ScramUser, TopicDescription, TopicListing,
+    TransactionDescription, TransactionFilter, TransactionListing, TransactionState,
 };
 pub use config::{
     Acks, AddressFamily, ClientConfig, Compression, ConsumerConfig, GroupConfig, Isolation,

@@ -77,7 +77,15 @@ impl BrokerConfig {
             );
         }
         for (kind, name) in self.super_users.iter().filter_map(|user| user.split_once(':')) {
-            if let Some(java) = java_form(name) {
+            if name.contains(",User:") || name.contains(", User:") {
+                warnings.push(format!(
+                    "super.users has the single principal {kind}:{name}; separate principals with ';'"
+                ));
+            } else if kind != "User" || name == "*" {
+                warnings.push(format!(
+                    "super.users has {kind}:{name}, which matches no client: name each one as User:NAME"
+                ));
+            } else if let Some(java) = java_form(name) {
                 warnings.push(format!(
                     "super.users has {kind}:{name}, but clients with this certificate are {kind}:{java}"
                 ));

@@ -7,7 +7,7 @@ use super::broker::{BrokerConfig, Source};
 use super::broker_keys::{BROKER_KEYS, SYNONYMS};
 use super::cluster_keys::CLUSTER_KEYS;
 use super::kafka_broker_keys::{Update, kafka_broker_key};
-use super::refused_keys::missing_for_change;
+use super::refused_keys::{self, missing_for_change};
 use super::topic::TopicConfig;
 use super::topic_keys::topic_key;
 use super::value::{InvalidValue, list};
@@ -69,6 +69,12 @@ impl BrokerConfig {
     /// Whether `DescribeConfigs` omits the key until it is set, as in Kafka.
     pub fn is_hidden_until_set(name: &str) -> bool {
         HIDDEN_UNTIL_SET.contains(&name)
+    }
+
+    /// The names of all keys of a broker, in klog or in Kafka.
+    pub fn known_names() -> Vec<&'static str> {
+        let names = BrokerConfig::names().into_iter().chain(DYNAMIC.iter().copied());
+        names.chain(SYNONYMS.map(|(name, ..)| name)).chain(refused_keys::names()).collect()
     }
 
     /// Whether a change of the key takes effect while the broker runs.

@@ -54,7 +54,9 @@ impl BrokerConfig {
     /// # Errors
     /// All problems, in the order of the entries.
     pub fn load(entries: &[Entry]) -> Result<Loaded, Vec<ConfigError>> {
-        let entries = by_precedence(entries);
+        let mut entries = by_precedence(entries);
+        // With -1, ZooKeeper chose the id, and the log directory has it.
+        entries.retain(|(_, entry)| entry.key != "broker.id" || entry.value.trim() != "-1");
         let mut config = BrokerConfig::default();
         let mut errors: Vec<(usize, ConfigError)> = Vec::new();
         let mut others = Vec::new();

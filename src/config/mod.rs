@@ -30,6 +30,7 @@ mod security;
 mod security_keys;
 mod security_protocol;
 mod spec;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -58,6 +59,7 @@ pub use security::SecurityConfig;
 pub use security_keys::SECURITY_KEYS;
 pub use security_protocol::SecurityProtocol;
 pub use spec::{KeySpec, Valid};
+pub use stored::IgnoredProtections;
 pub use text::{parse_properties, parse_yaml};
 pub use throttled_replicas::ThrottledReplicas;
 pub use topic::{CompressionType, TopicConfig};

@@ -3,6 +3,7 @@
 //! own ConfigDefs.
 
 use super::kafka_broker_keys::{KAFKA_BROKER_KEYS, Update, kafka_broker_key};
+use super::security_keys::security_key;
 
 /// How klog treats a key of Kafka that it does not use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,6 +58,9 @@ const TWO_PHASES: MissingFeature = MissingFeature {
     remedy: "remove the line to accept that",
 };
 
+/// Kafka's own check of tokens, which klog has built in.
+const BROKER_VALIDATOR: &str = "org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator";
+
 /// The keys that need a missing feature, sorted by name.
 const REFUSED_KEYS: &[(&str, &MissingFeature)] = &[
     ("alter.config.policy.class.name", &PLUG_IN),
@@ -67,6 +71,7 @@ const REFUSED_KEYS: &[(&str, &MissingFeature)] = &[
     ("principal.builder.class", &PLUG_IN),
     ("remote.log.storage.system.enable", &TIERED),
     ("sasl.kerberos.service.name", &GSSAPI),
+    ("sasl.oauthbearer.jwt.validator.class", &PLUG_IN),
     ("security.providers", &JAVA_TLS),
     ("ssl.engine.factory.class", &JAVA_TLS),
     ("ssl.provider", &JAVA_TLS),
@@ -101,6 +106,8 @@ const OTHER_KEYS: &[&str] = &[
     "log.message.downconversion.enable",
     "log.message.format.version",
     "log.message.timestamp.difference.max.ms",
+    // Helm charts name the folder of Kafka's text logs with it.
+    "logs.dir",
     "metadata.log.segment.min.bytes",
     "offsets.commit.required.acks",
     "password.encoder.cipher.algorithm",
@@ -132,15 +139,20 @@ pub(super) fn missing_for_change(name: &str) -> Option<&'static MissingFeature> 
     let is_dynamic = kafka_broker_key(name).is_none_or(|key| key.update != Update::No);
     let listed = REFUSED_KEYS.iter().find(|(key, _)| is_dynamic && *key == name);
     // The name of a SASL mechanism may precede the family.
-    let in_family = || REFUSED_FAMILIES.iter().find(|(part, _)| name.contains(part));
+    let is_idle = kafka_broker_key(name).is_some() && security_key(name).is_none();
+    let in_family = || REFUSED_FAMILIES.iter().find(|(part, _)| !is_idle && name.contains(part));
     let found = listed.or_else(in_family).filter(|_| !name.starts_with("remote."));
     found.map(|(_, feature)| *feature)
 }
 
 /// Whether a value is empty or Kafka's default, so that it needs no feature.
 pub(super) fn is_harmless(name: &str, value: &str) -> bool {
+    // The name of a SASL mechanism may precede the key.
+    let name = name.find("sasl.").map_or(name, |at| &name[at..]);
     let default = kafka_broker_key(name).and_then(|key| key.default);
-    value.trim().is_empty() || default.is_some_and(|it| it.eq_ignore_ascii_case(value.trim()))
+    value.trim().is_empty()
+        || value.trim() == BROKER_VALIDATOR
+        || default.is_some_and(|it| it.eq_ignore_ascii_case(value.trim()))
 }
 
 /// All keys of Kafka that klog does not use.

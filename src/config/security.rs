@@ -75,6 +75,31 @@ impl SecurityConfig {
         }
     }
 
+    /// The value that counts for a key with or without prefix, if it is set, and the key's type.
+    /// `None` for a key of another kind.
+    pub(super) fn value_of(
+        &self,
+        config: &BrokerConfig,
+        name: &str,
+    ) -> Option<(Option<&str>, Kind)> {
+        let Name { listener, mechanism, key } = Name::parse(name)?;
+        let listener = listener.unwrap_or_default();
+        let mut all = config.listeners.iter().chain(&config.controller_sockets);
+        let protocol = all
+            .find(|it| it.name.eq_ignore_ascii_case(listener))
+            .and_then(|it| config.protocol_of(it));
+        let value = match (mechanism, protocol) {
+            (_, Some(protocol)) if key.name == "ssl.client.auth" => {
+                Some(self.client_auth(listener, protocol))
+            }
+            (Some(mechanism), _) => {
+                self.of_mechanism(listener, mechanism, key.name).map(Secret::expose)
+            }
+            (None, _) => self.of_listener(listener, key.name).map(Secret::expose),
+        };
+        Some((value, key.kind))
+    }
+
     /// Settings that are probably mistakes.
     pub(super) fn warnings(&self) -> Vec<String> {
         let without_mechanism = |key: &&String| {

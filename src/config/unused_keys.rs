@@ -41,8 +41,7 @@ impl<'a> UnusedKeys<'a> {
         let (key, value) = (entry.key.as_str(), entry.value.as_str());
         let of_listener = prefix::split(key);
         let class = match of_listener {
-            // klog does not open the listeners of controllers.
-            Some((listener, _)) if self.is_for_controllers(listener) => Some(Class::NoEffect),
+            Some((listener, _)) if self.is_closed(listener) => Some(Class::NoEffect),
             Some((_, name)) => prefix::class(name),
             None => refused_keys::class(key),
         };
@@ -65,8 +64,11 @@ impl<'a> UnusedKeys<'a> {
         }
     }
 
-    fn is_for_controllers(&self, listener: &str) -> bool {
-        self.config.controller_listeners.iter().any(|it| it.eq_ignore_ascii_case(listener))
+    /// Whether a listener is for controllers, and this node does not open it.
+    fn is_closed(&self, listener: &str) -> bool {
+        let is_meant = |name: &String| name.eq_ignore_ascii_case(listener);
+        self.config.controller_listeners.iter().any(is_meant)
+            && !self.config.controller_sockets.iter().any(|open| is_meant(&open.name))
     }
 
     /// Accepts an unknown key only in a file that plug-ins may read, and only if it is not a typo.

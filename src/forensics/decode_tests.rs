@@ -14,7 +14,7 @@ fn shown(internal: InternalTopic, key: Option<&[u8]>, value: Option<&[u8]>) -> (
     let (key, value) = (own(key), own(value));
     let (mut shown_key, mut shown_value) = (Vec::new(), Vec::new());
     internal.write_key(&mut shown_key, key.as_ref());
-    internal.write_value(&mut shown_value, key.as_ref(), value.as_ref());
+    internal.write_value(&mut shown_value, key.as_ref(), value.as_ref(), Secrets::Hidden);
     for json in [&shown_key, &shown_value] {
         serde_json::from_slice::<serde_json::Value>(json).expect("it is JSON");
     }

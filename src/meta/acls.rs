@@ -1,18 +1,21 @@
 //! Creates and deletes ACLs. Each command is one change: all its records apply or none.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use super::command::{Answer, Refused, refuse};
 use super::records::security::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 use super::stored::StoredRecords;
 use super::{Image, MetadataRecord};
 use crate::auth::{
-    Acl, AclFilter, AclIndex, Operation, PatternType, Permission, Principal, ResourceType,
+    Acl, AclFilter, AclIndex, Operation, PatternFilter, PatternType, Permission, Principal,
+    ResourceType,
 };
 use crate::base::{ErrorCode, TopicId};
 
 /// The most ACLs that one change creates or deletes, as in Kafka.
 const MAX_CHANGES: usize = 10_000;
+/// Limits the time for which the filters of one request keep the controller busy.
+const MAX_COMPARISONS: usize = 5_000_000;
 
 #[derive(Clone, Debug)]
 pub enum AclCommand {
@@ -26,7 +29,7 @@ impl AclCommand {
     pub(super) fn decide(&self, image: &Image) -> Result<(Answer, Vec<MetadataRecord>), Refused> {
         let (answer, records) = match self {
             AclCommand::Create(acls) => (Answer::Done, create(image, acls)),
-            AclCommand::Delete(filters) => delete(image, filters),
+            AclCommand::Delete(filters) => delete(image, filters)?,
         };
         if records.len() > MAX_CHANGES {
             let message = format!(
@@ -45,22 +48,36 @@ fn create(image: &Image, acls: &[(Acl, TopicId)]) -> Vec<MetadataRecord> {
     new.map(|(acl, id)| to_record(acl, *id).into()).collect()
 }
 
-fn delete(image: &Image, filters: &[AclFilter]) -> (Answer, Vec<MetadataRecord>) {
-    let mut deleted = vec![Vec::new(); filters.len()];
-    let mut records = Vec::new();
-    for record in image.stored_acls() {
-        let Some(acl) = from_record(record) else { continue };
-        let before = records.len();
-        for (filter, deleted) in filters.iter().zip(&mut deleted) {
-            if filter.matches(&acl) {
-                deleted.push(acl.clone());
-                records.truncate(before);
-                let id = record.id;
-                records.push(RemoveAccessControlEntryRecord { id, ..Default::default() }.into());
-            }
+fn delete(image: &Image, filters: &[AclFilter]) -> Result<(Answer, Vec<MetadataRecord>), Refused> {
+    let (mut by_name, mut broad) = (HashMap::<&str, Vec<usize>>::new(), Vec::new());
+    for (at, filter) in filters.iter().enumerate() {
+        match filter.name.as_deref().filter(|_| filter.pattern != PatternFilter::Match) {
+            Some(name) => by_name.entry(name).or_default().push(at),
+            None => broad.push(at),
         }
     }
-    (Answer::Acls(deleted), records)
+    let mut deleted = vec![Vec::new(); filters.len()];
+    let (mut records, mut comparisons, mut matches) = (Vec::new(), 0, 0);
+    for record in image.stored_acls() {
+        let Some(acl) = from_record(record) else { continue };
+        let before = matches;
+        for at in broad.iter().chain(by_name.get(&*acl.name).into_iter().flatten()) {
+            comparisons += 1;
+            if filters[*at].matches(&acl) {
+                deleted[*at].push(acl.clone());
+                matches += 1;
+            }
+        }
+        if matches > before {
+            let id = record.id;
+            records.push(RemoveAccessControlEntryRecord { id, ..Default::default() }.into());
+        }
+        if comparisons > MAX_COMPARISONS || matches - records.len() > MAX_CHANGES {
+            let message = "the request has too many filters: split it into several requests";
+            return refuse(ErrorCode::PolicyViolation, message);
+        }
+    }
+    Ok((Answer::Acls(deleted), records))
 }
 
 /// Applies a record to the index. `stored` holds the records before this one.
@@ -108,7 +125,7 @@ fn from_record(record: &AccessControlEntryRecord) -> Option<Acl> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auth::{PatternFilter, WILDCARD};
+    use crate::auth::WILDCARD;
 
     fn acl(name: &'static str, user: &str) -> Acl {
         Acl {

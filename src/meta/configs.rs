@@ -187,12 +187,6 @@ pub(super) fn alter_configs(
     replace: bool,
 ) -> Result<Vec<MetadataRecord>, Refused> {
     let defaults = &topic_defaults(broker, image);
-    if let ConfigScope::Topic(topic) = scope
-        && image.topic(topic).is_none()
-    {
-        let message = format!("topic '{topic}' does not exist");
-        return Err(Refused { code: ErrorCode::UnknownTopicOrPartition, message });
-    }
     let resource = scope.resource();
     let current = image.configs(&resource).cloned().unwrap_or_default();
     let mut wanted = if replace { BTreeMap::new() } else { current.clone() };
@@ -214,6 +208,12 @@ pub(super) fn alter_configs(
         return Err(Refused { code: ErrorCode::InvalidConfig, message });
     }
     check_changed(scope, broker, defaults, &wanted, &changed)?;
+    if let ConfigScope::Topic(topic) = scope
+        && image.topic(topic).is_none()
+    {
+        let message = format!("topic '{topic}' does not exist");
+        return Err(Refused { code: ErrorCode::UnknownTopicOrPartition, message });
+    }
     let unset = current.keys().filter(|name| !wanted.contains_key(*name));
     let mut records: Vec<ConfigChange> = unset.map(|name| (name.clone(), None)).collect();
     let follows = match changed.contains(&MIN_ISR) {

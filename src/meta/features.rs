@@ -4,7 +4,7 @@
 use bytestring::ByteString;
 
 use super::command::{Refused, refuse};
-use super::image::Image;
+use super::image::{Image, KRAFT_VERSION_FEATURE};
 use super::min_isr::{ELR_FEATURE, change_elr_level};
 use super::records::cluster::FeatureLevelRecord;
 use super::{FEATURES, METADATA_VERSION_FEATURE, MetadataRecord};
@@ -17,6 +17,8 @@ const RECORDS_CHANGED_AT: [i16; 11] = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33]
 /// Partition records name the log directory, and broker records all of a broker's directories
 /// (3.7-IV2).
 pub(super) const DIRECTORIES: i16 = 17;
+/// The set of voters can change, with kraft.version 1 (3.9-IV0).
+pub const CHANGEABLE_VOTERS: i16 = 21;
 /// Partition records have eligible leader replicas (4.0-IV1).
 const ELIGIBLE_REPLICAS: i16 = 23;
 /// Broker records name the log directories that take no new partitions (4.3-IV0).
@@ -124,6 +126,24 @@ fn node_without(image: &Image, name: &str, level: i16) -> Option<(String, (i16, 
         (format!("controller {}", controller.controller_id), range.unwrap_or_default())
     });
     brokers.chain(controllers).find(|(_, (min, max))| !(*min..=*max).contains(&level))
+}
+
+/// Checks a change of kraft.version, which the quorum stores itself. Returns whether it has to raise
+/// the level.
+///
+/// # Errors
+/// The level does not exist, is lower, or is too new for a node.
+pub fn raises_kraft_version(image: &Image, current: i16, level: i16) -> Result<bool, Refused> {
+    let message = match node_without(image, KRAFT_VERSION_FEATURE, level) {
+        _ if level == current => return Ok(false),
+        _ if level != 1 => format!("kraft.version is {current}, and can only be raised to 1"),
+        _ if image.metadata_version() < CHANGEABLE_VOTERS => {
+            format!("kraft.version 1 needs {METADATA_VERSION_FEATURE} {CHANGEABLE_VOTERS}")
+        }
+        Some((node, _)) => format!("{node} does not support kraft.version 1"),
+        None => return Ok(true),
+    };
+    refuse(ErrorCode::InvalidUpdateVersion, message)
 }
 
 fn update_feature(

@@ -20,7 +20,7 @@ use crate::auth::AclIndex;
 use crate::base::{InvalidTopicName, TopicId, TopicName};
 
 /// The feature whose level the quorum stores apart from the metadata (KIP-853).
-const KRAFT_VERSION_FEATURE: &str = "kraft.version";
+pub(super) const KRAFT_VERSION_FEATURE: &str = "kraft.version";
 
 /// The kind of a resource that has configs, with the protocol's numbers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -43,7 +43,7 @@ pub use configs::{
     ConfigOp, ConfigScope, MAX_CONFIG_BYTES, change_configs, check_new_topic, topic_defaults,
 };
 pub use directories::{DirLoad, ReplicaDir};
-pub use features::{FeatureChange, remove_newer_fields};
+pub use features::{CHANGEABLE_VOTERS, FeatureChange, raises_kraft_version, remove_newer_fields};
 pub use image::{ConfigResource, Image, ReplayError, ResourceKind, Topic};
 pub use min_isr::cluster_min_isr;
 pub use partitions::last_unclean_epoch;

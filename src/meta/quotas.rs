@@ -9,6 +9,7 @@ use super::command::{Refused, refuse};
 use super::records::security::{ClientQuotaRecord, EntityData};
 use super::{Image, MetadataRecord};
 use crate::base::ErrorCode;
+use crate::base::shortened;
 use crate::quota::{QuotaEntity, QuotaKey, QuotaLimits};
 use crate::wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, OpData, response,
@@ -34,9 +35,9 @@ impl Image {
         limits
     }
 
-    /// Whether both images have the same quotas. May return false for equal ones.
+    /// Whether both images have the same quotas.
     pub fn has_quotas_of(&self, other: &Image) -> bool {
-        self.stored.is(&other.stored)
+        self.stored.is(&other.stored) || self.quota_records().eq(other.quota_records())
     }
 }
 
@@ -70,13 +71,15 @@ pub(super) fn alter(
             Ok(entity) => changes(image, entity, &entry.entity, &entry.ops),
         };
         let message = changed.as_ref().err().cloned();
+        let mut entity = entry.entity.clone();
+        entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type));
         entries.push(response::EntryData {
             error_code: message
                 .as_ref()
                 .map_or(ErrorCode::None, |_| ErrorCode::InvalidRequest)
                 .to_wire(),
-            error_message: message.map(Into::into),
-            entity: entry.entity.clone(),
+            error_message: message.map(|text| shortened(&text, 1000).as_ref().into()),
+            entity,
             ..Default::default()
         });
         records.extend(changed.unwrap_or_default());

@@ -96,12 +96,15 @@ fn reassign(
     let may_lead = |id| may_lead(image, partition, id);
     let rules = Rules::of(image, topic, &may_lead);
     let next = match target {
-        Some(target) if !may_resize && target.len() != size(partition) => {
-            let message =
-                format!("the partition has {} replicas, not {}", size(partition), target.len());
-            return refuse(ErrorCode::InvalidReplicationFactor, message);
+        Some(target) => {
+            let next = begin(image, partition, target)?;
+            if !may_resize && target.len() != size(partition) {
+                let message =
+                    format!("the partition has {} replicas, not {}", size(partition), target.len());
+                return refuse(ErrorCode::InvalidReplicationFactor, message);
+            }
+            next
         }
-        Some(target) => begin(image, partition, target)?,
         None => cancel(&rules, partition)?,
     };
     Ok(next.record(&rules, |id| default_dir(image, id)))

@@ -14,6 +14,8 @@ use crate::base::{ErrorCode, Millis};
 const OLDEST_VERSION: i16 = 14;
 /// The most bytes of the principals that may renew a token. Every client that has logged in can make tokens.
 const MAX_RENEWER_BYTES: usize = 64 << 10;
+/// The most tokens that one principal has made, because making one needs no right.
+const MAX_OF_REQUESTER: usize = 10_000;
 /// The most tokens that one change deletes because they have expired.
 const MAX_DELETED: usize = 1000;
 
@@ -126,10 +128,15 @@ fn create(
     if renewers.iter().map(|renewer| renewer.len()).sum::<usize>() > MAX_RENEWER_BYTES {
         return refuse(ErrorCode::InvalidRequest, "the names of the renewers are too long");
     }
+    let requester = new.requester.to_string();
+    if image.tokens().filter(|token| *token.requester == *requester).count() >= MAX_OF_REQUESTER {
+        let message = format!("{requester} has {MAX_OF_REQUESTER} tokens: expire some first");
+        return refuse(ErrorCode::PolicyViolation, message);
+    }
     let max_timestamp = now.0.saturating_add(limited(rules.max_lifetime_ms, new.max_lifetime_ms));
     Ok(DelegationTokenRecord {
         owner: new.owner.to_string().into(),
-        requester: new.requester.to_string().into(),
+        requester: requester.into(),
         renewers,
         issue_timestamp: now.0,
         max_timestamp,

@@ -1,6 +1,6 @@
 //! The users that log in with SCRAM.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use bytestring::ByteString;
 
@@ -65,11 +65,12 @@ pub(super) fn alter(
     request: &AlterUserScramCredentialsRequest,
 ) -> (AlterUserScramCredentialsResponse, Vec<MetadataRecord>) {
     let deleted = request.deletions.iter().map(|it| &it.name);
-    let names: Vec<&ByteString> =
-        deleted.chain(request.upsertions.iter().map(|it| &it.name)).collect();
-    let is_repeated = |name: &ByteString| names.iter().filter(|other| **other == name).count() > 1;
+    let mut mentions: HashMap<&ByteString, usize> = HashMap::new();
+    for name in deleted.chain(request.upsertions.iter().map(|it| &it.name)) {
+        *mentions.entry(name).or_default() += 1;
+    }
     let check = |name: &ByteString, mechanism: i8| -> Result<SaslMechanism, Refusal> {
-        if is_repeated(name) {
+        if mentions.get(name).is_some_and(|count| *count > 1) {
             return Err((ErrorCode::DuplicateResource, "the request names the user twice"));
         }
         if name.is_empty() {

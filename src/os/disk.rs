@@ -47,6 +47,10 @@ pub trait Disk: Send + Sync + Debug {
     fn remove_file(&self, path: &Path) -> io::Result<()>;
     fn remove_dir_all(&self, path: &Path) -> io::Result<()>;
     fn create_dir_all(&self, path: &Path) -> io::Result<()>;
+    /// As [`Disk::create_dir_all`]. If the folder itself is new, only its owner may enter it.
+    fn create_private_dir(&self, path: &Path) -> io::Result<()> {
+        self.create_dir_all(path)
+    }
     /// Lists a folder, sorted by name.
     fn list(&self, path: &Path) -> io::Result<Vec<Entry>>;
     /// Makes the names in a folder durable.

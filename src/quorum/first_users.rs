@@ -37,7 +37,7 @@ pub fn add_first_users(
     if os.disk.read(&path).map_err(StorageError::at("read", &path))?.is_some() {
         return Err(FirstUsersError::Started(folder.display().to_string()));
     }
-    os.disk.create_dir_all(folder).map_err(StorageError::at("create", folder))?;
+    os.disk.create_private_dir(folder).map_err(StorageError::at("create", folder))?;
     let path = folder.join(BOOTSTRAP_CHECKPOINT);
     let exists = os.disk.read(&path).map_err(StorageError::at("read", &path))?.is_some();
     let mut content = if exists { snapshot::read(&*os.disk, &path)? } else { Content::default() };

@@ -142,7 +142,8 @@ impl MetadataLog {
         records: &[MetadataRecord],
         epoch: LeaderEpoch,
     ) -> Result<(Image, AppendedBatch), StartError> {
-        let (next, bytes) = self.encode(image, records)?;
+        let encoded = self.encode(image, records);
+        let (next, bytes) = encoded.map_err(|cause| StartError::Unstorable(cause.to_string()))?;
         let frees_disk =
             records.iter().all(|record| matches!(record, MetadataRecord::RemoveTopic(_)));
         let appended = match self.append_batch(bytes.clone(), epoch) {
@@ -163,7 +164,7 @@ impl MetadataLog {
         &self,
         image: &Image,
         records: &[MetadataRecord],
-    ) -> Result<(Image, Bytes), StartError> {
+    ) -> Result<(Image, Bytes), Box<dyn std::error::Error>> {
         let (now, mut next) = (self.now(), image.clone());
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for record in records {
@@ -171,8 +172,7 @@ impl MetadataLog {
             // A Kafka with the finalized metadata.version has to be able to read the record.
             remove_newer_fields(&mut record, next.metadata_version());
             next.replay(&record)?;
-            let value = record.encode_at(next.metadata_version());
-            let value = value.map_err(|error| self.damaged(error))?;
+            let value = record.encode_at(next.metadata_version())?;
             builder.append(now.0, None, Some(&value), [])?;
         }
         Ok((next, builder.build()?))

@@ -90,6 +90,8 @@ pub struct Status {
     pub leader_epoch: i32,
     /// The offset up to which the metadata log is committed.
     pub high_watermark: i64,
+    /// 1 if the set of voters can change, else 0.
+    pub kraft_version: i16,
     /// The time of this state, in ms.
     pub at_ms: i64,
 }
@@ -97,6 +99,9 @@ pub struct Status {
 /// A store for the cluster's metadata.
 pub trait MetadataStore: Send + Sync + std::fmt::Debug {
     fn image(&self) -> Arc<Image>;
+
+    /// Whether the image has all records that were committed when this node started.
+    fn is_current(&self) -> bool;
 
     /// Changes whenever an image is published. The value counts them.
     fn changes(&self) -> watch::Receiver<u64>;

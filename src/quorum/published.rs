@@ -1,6 +1,7 @@
 //! The state that a metadata store shows to the other parts of the node.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI16};
 
 use arc_swap::ArcSwap;
 use tokio::sync::watch;
@@ -16,6 +17,9 @@ pub struct Published {
     pub leader: watch::Sender<Option<Leader>>,
     /// Newest leader epoch and high watermark.
     pub quorum: ArcSwap<(i32, i64)>,
+    pub kraft_version: AtomicI16,
+    /// See [`super::MetadataStore::is_current`].
+    pub is_current: AtomicBool,
 }
 
 /// An image, and the end of the log that it contains.
@@ -32,6 +36,8 @@ impl Published {
             changes: watch::channel(0).0,
             leader: watch::channel(None).0,
             quorum: ArcSwap::default(),
+            kraft_version: AtomicI16::default(),
+            is_current: AtomicBool::default(),
         })
     }
 

@@ -14,6 +14,9 @@ use crate::base::{Offset, quoted};
 /// The reason why the metadata store does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
+    /// The records of a decision cannot be encoded. The log is unchanged.
+    #[error("cannot encode a change of the metadata: {0}")]
+    Unstorable(String),
     /// The metadata log or a snapshot is damaged. Nothing was changed.
     #[error("the metadata in {path} is damaged: {detail}", path = path.display())]
     Damaged {

@@ -45,6 +45,8 @@ pub struct Leader {
     pub(super) change: Option<VoterChange>,
     /// The last observer that waits for a second one to become a voter, and when it asked.
     pub(super) unpaired: Option<(NodeId, i64)>,
+    /// The voters that have reported their directories and listeners under kraft.version 0.
+    pub(super) reported: VoterSet,
     pub(super) must_resign: bool,
 }
 
@@ -59,6 +61,7 @@ impl Leader {
             parked: Vec::new(),
             change: None,
             unpaired: None,
+            reported: VoterSet::default(),
             must_resign: false,
         }
     }

@@ -144,6 +144,11 @@ pub enum Input {
     SnapshotWritten(LogEnd),
     /// The log begins at this snapshot from now on.
     LogDeletedBefore(LogEnd),
+    /// The controller asks for kraft.version 1.
+    RaiseVersion {
+        caller: Caller,
+        validate_only: bool,
+    },
     /// The controller gives up its leadership.
     Resign,
     /// The node is stopping: it begins no election, and resigns.
@@ -307,6 +312,9 @@ impl Raft {
             Input::SnapshotRejected => self.is_installing = false,
             Input::SnapshotWritten(id) => self.log.add_snapshot(id),
             Input::LogDeletedBefore(id) => self.log.delete_before(id),
+            Input::RaiseVersion { caller, validate_only } => {
+                self.raise_version(caller, validate_only)
+            }
             Input::Resign => {
                 if let Role::Leader(leader) = &mut self.role {
                     leader.must_resign = true;

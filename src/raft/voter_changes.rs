@@ -4,7 +4,7 @@
 use super::messages::{NodeId, Request};
 use super::role::Role;
 use super::voters::{self, ReplicaKey, VoterSet};
-use super::{Caller, Effect, Raft};
+use super::{Caller, Effect, KRAFT_VERSIONS, Raft};
 use crate::base::{ErrorCode, LeaderEpoch, Offset};
 use crate::record::control::{ControlRecord, Voter};
 
@@ -160,14 +160,21 @@ impl Raft {
         running.count() > 1
     }
 
-    /// A voter reports its listeners and versions. Without kraft.version 1 there is no place for
-    /// them, and the voter goes on without an answer in the log.
+    /// A voter reports its listeners and versions. Under kraft.version 0 the log has no place for
+    /// them, so the leader only remembers them.
     pub(super) fn on_update_voter(&mut self, caller: Caller, epoch: LeaderEpoch, voter: Voter) {
         let error = self.check_leader(epoch);
         if error != ErrorCode::None {
             return self.refuse(caller, error);
         }
         let key = voters::key(&voter);
+        if let Role::Leader(leader) = &mut self.role
+            && self.voters.kraft_version() == 0
+            && self.voters.latest().contains(&key)
+        {
+            leader.reported = leader.reported.with(voter);
+            return self.refuse(caller, ErrorCode::None);
+        }
         let voters = match self.changeable_voters() {
             Ok(voters) => voters,
             Err(error) => return self.refuse(caller, error),
@@ -181,6 +188,32 @@ impl Raft {
         }
         self.append_voters(&voters.with(voter));
         self.refuse(caller, ErrorCode::None);
+    }
+
+    /// Writes the fixed voters into the log, with the directories that they have reported.
+    pub(super) fn raise_version(&mut self, caller: Caller, validate_only: bool) {
+        let reported = match (self.changeable_voters(), &self.role) {
+            (Err(ErrorCode::UnsupportedVersion), Role::Leader(leader)) => {
+                leader.reported.with(self.settings.own.clone())
+            }
+            (outcome, _) => return self.refuse(caller, outcome.err().unwrap_or(ErrorCode::None)),
+        };
+        let version = KRAFT_VERSIONS.1;
+        let is_ready = |voter: &Voter| {
+            voters::address(&voter.endpoints, &self.settings.listener).is_some()
+                && !voter.directory_id.is_zero()
+                && voter.kraft_versions.1 >= version
+        };
+        if !self.voters.latest().iter().all(|it| reported.find(it.id).is_some_and(is_ready)) {
+            return self.refuse(caller, ErrorCode::VoterNotFound);
+        }
+        if validate_only {
+            return self.refuse(caller, ErrorCode::None);
+        }
+        let voters = ControlRecord::Voters(reported.iter().cloned().collect());
+        self.effects
+            .push(Effect::AppendControl(vec![ControlRecord::KraftVersion { version }, voters]));
+        self.begin_change(caller, Stage::Appending);
     }
 
     /// Notes where the new voters are in the log.

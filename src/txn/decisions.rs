@@ -281,6 +281,10 @@ impl Transaction {
             TxnState::PrepareCommit | TxnState::PrepareAbort => again,
             TxnState::CompleteCommit | TxnState::CompleteAbort => again || epoch == self.epoch,
         };
+        // The coordinator answers an EndTxn before its markers are written, with the next epoch.
+        if self.state.is_ending() && epoch == self.epoch && self.client_version >= TxnVersion::V2 {
+            return Err(ErrorCode::ConcurrentTransactions.into());
+        }
         if !is_current {
             return Err(ErrorCode::ProducerFenced.into());
         }

@@ -1,5 +1,6 @@
 //! Errors of decoding and encoding.
 
+use super::value::MAX_STRING_BYTES;
 use crate::base::CursorError;
 
 /// Why a message cannot be decoded.
@@ -24,6 +25,8 @@ pub enum Fault {
     /// A length or count larger than the rest of the frame.
     #[error("length {length} with {left} bytes left")]
     Length { length: i64, left: usize },
+    #[error("a string of {length} bytes; the limit is {MAX_STRING_BYTES}")]
+    LongString { length: usize },
     #[error("null in a field that cannot be null")]
     Null,
     /// The message's lists would take far more memory than its bytes.

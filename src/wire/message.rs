@@ -46,23 +46,32 @@ pub trait Fields: Sized + Default + Clone + PartialEq + std::fmt::Debug {
     /// # Errors
     /// Any [`Fault`].
     fn decode_body(version: i16, flexible: bool, body: Bytes) -> Result<Self, DecodeError> {
-        let total = body.len();
-        let mut input = Input::new(body);
-        let wire = Wire { version, flexible, nullable: false, tagged: false };
-        let read = Self::get_fields(wire, &mut input).and_then(|message| match input.remaining() {
-            0 => Ok(message),
-            count => {
-                let fault = Fault::Trailing { count };
-                Err(LocatedFault { message: Self::SCHEMA.name, field: "end", left: count, fault })
-            }
-        });
-        read.map_err(|LocatedFault { message, field, left, fault }| DecodeError {
-            message,
-            field,
-            position: total.saturating_sub(left),
-            fault,
-        })
+        decode_prefix(version, flexible, body, true)
     }
+}
+
+fn decode_prefix<T: Fields>(
+    version: i16,
+    flexible: bool,
+    body: Bytes,
+    must_end: bool,
+) -> Result<T, DecodeError> {
+    let total = body.len();
+    let mut input = Input::new(body);
+    let wire = Wire { version, flexible, nullable: false, tagged: false };
+    let read = T::get_fields(wire, &mut input).and_then(|message| match input.remaining() {
+        count @ 1.. if must_end => {
+            let fault = Fault::Trailing { count };
+            Err(LocatedFault { message: T::SCHEMA.name, field: "end", left: count, fault })
+        }
+        _ => Ok(message),
+    });
+    read.map_err(|LocatedFault { message, field, left, fault }| DecodeError {
+        message,
+        field,
+        position: total.saturating_sub(left),
+        fault,
+    })
 }
 
 /// A request that klog can encode and decode, with its response.
@@ -70,13 +79,13 @@ pub trait Request: Fields {
     type Response: Fields;
     const API: Api;
 
-    /// Decodes a request, which must take all of `body`.
+    /// Decodes a request. Like Kafka, klog ignores bytes after its end: some clients send one.
     ///
     /// # Errors
     /// A version that is not declared, or any [`Fault`].
     fn decode(version: i16, body: Bytes) -> Result<Self, DecodeError> {
         readable::<Self>(Self::API, version)?;
-        Self::decode_body(version, Self::API.flexible(version), body)
+        decode_prefix(version, Self::API.flexible(version), body, false)
     }
 
     /// Appends the request's body.

@@ -68,10 +68,12 @@ fn count_beyond_the_frame_is_refused_without_allocation() {
 }
 
 #[test]
-fn trailing_bytes_are_an_error() {
+fn bytes_after_a_request_are_ignored() {
     let mut body = BytesMut::from(&encoded(&MetadataRequest::default(), 1)[..]);
+    let exact = MetadataRequest::decode(1, body.clone().freeze());
     body.put_u8(0);
-    let error = MetadataRequest::decode(1, body.freeze()).unwrap_err();
+    assert_eq!(MetadataRequest::decode(1, body.clone().freeze()), exact);
+    let error = MetadataRequest::decode_body(1, false, body.freeze()).unwrap_err();
     assert_eq!(error.fault, Fault::Trailing { count: 1 });
 }
 

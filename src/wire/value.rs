@@ -10,6 +10,9 @@ use super::records::Records;
 use super::schema::Type;
 use crate::base::{TopicId, put_uvarint};
 
+/// The longest string, also in versions whose lengths could express more.
+pub const MAX_STRING_BYTES: usize = i16::MAX as usize;
+
 /// How a field is encoded in its message.
 #[derive(Clone, Copy, Debug)]
 pub struct Wire {
@@ -168,7 +171,7 @@ fn put_length(
     length: Option<usize>,
     out: &mut Encoder,
 ) -> Result<(), PutError> {
-    let most = if short { i16::MAX as usize } else { i32::MAX as usize - 1 };
+    let most = if short { MAX_STRING_BYTES } else { i32::MAX as usize - 1 };
     if let Some(length) = length.filter(|length| *length > most) {
         return Err(PutError::TooLong(length));
     }
@@ -194,6 +197,9 @@ fn get_length(wire: Wire, short: bool, input: &mut Input) -> Result<Option<usize
     };
     let left = input.remaining();
     match usize::try_from(raw) {
+        Ok(length) if short && length > MAX_STRING_BYTES => {
+            Err(Fault::LongString { length }.into())
+        }
         Ok(length) if length <= left => Ok(Some(length)),
         Err(_) if raw == -1 => Ok(None),
         _ => Err(Fault::Length { length: raw, left }.into()),

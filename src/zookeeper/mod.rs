@@ -19,11 +19,9 @@ mod znodes;
 pub use ensemble::{Ensemble, ZooKeeperError};
 pub use old_cluster::{InvalidZnode, OldCluster, Znode, Znodes};
 #[cfg(feature = "zookeeper")]
-pub use projection::Projection;
+pub use projection::{Projection, ProjectionError};
 #[cfg(feature = "zookeeper")]
 pub use read::read;
-#[cfg(feature = "zookeeper")]
-pub use zookeeper_client::Error as ProjectionError;
 
 /// Fails, because this klog was built without ZooKeeper.
 ///

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use super::{configs, topics, users};
 use crate::base::TopicId;
 use crate::meta::MetadataRecord;
+use crate::meta::ResourceKind;
 use crate::meta::records::cluster::ProducerIdsRecord;
 
 /// A znode's content.
@@ -125,6 +126,22 @@ impl OldCluster {
             |path: &String| format!("{path}: ZooKeeper shows it only to Kafka (zookeeper.set.acl)");
         this.left_out.extend(znodes.hidden.iter().map(hidden));
         Ok(this)
+    }
+
+    /// The configs that were set at run time for all brokers, and over them those for this one.
+    pub fn broker_configs(&self, id: i32) -> BTreeMap<String, String> {
+        let of = |name: String| {
+            self.records.iter().filter_map(move |record| match record {
+                MetadataRecord::Config(it)
+                    if it.resource_type == ResourceKind::Broker as i8
+                        && *it.resource_name == *name =>
+                {
+                    Some((it.name.to_string(), it.value.as_ref()?.to_string()))
+                }
+                _ => None,
+            })
+        };
+        of(String::new()).chain(of(id.to_string())).collect()
     }
 
     /// The brokers that have replicas, without this one.

@@ -1,4 +1,5 @@
-//! Writes the znodes that Kafka had, for tools that still read ZooKeeper. klog never reads them back.
+//! Writes the znodes that Kafka had, for tools that still read ZooKeeper. klog never reads them back,
+//! and writes only into a tree that is its own or unused.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,11 +16,27 @@ use crate::meta::{Image, Topic};
 const SESSION: Duration = Duration::from_secs(6);
 /// Writes that wait for their answers together.
 const WRITES: usize = 500;
+const CLUSTER_ID: &str = "/cluster/id";
 const CONTROLLER: &str = "/controller";
 const CONTROLLER_EPOCH: &str = "/controller_epoch";
 
 const PERSISTENT: CreateOptions<'static> = CreateMode::Persistent.with_acls(Acls::anyone_all());
 const EPHEMERAL: CreateOptions<'static> = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
+
+/// The reason why a node does not update ZooKeeper.
+#[derive(Debug, thiserror::Error)]
+pub enum ProjectionError {
+    #[error(
+        "the znodes belong to the cluster {owner}; end zookeeper.connect with a path of this cluster's own, as in host:2181/klog"
+    )]
+    Foreign { owner: String },
+    #[error(
+        "ZooKeeper has brokers or topics, but no {CLUSTER_ID}; if they are this cluster's, create that znode with {own}"
+    )]
+    Unnamed { own: String },
+    #[error(transparent)]
+    ZooKeeper(#[from] Error),
+}
 
 /// A node's session with ZooKeeper.
 #[derive(Debug)]
@@ -47,19 +64,63 @@ impl Projection {
     /// Connects, and creates the path at the end of `zookeeper.connect`.
     ///
     /// # Errors
-    /// ZooKeeper does not answer.
-    pub async fn connect(ensemble: &Ensemble) -> Result<Projection, Error> {
+    /// ZooKeeper does not answer, or the znodes there are not those of this cluster.
+    pub async fn connect(
+        ensemble: &Ensemble,
+        cluster_id: &str,
+    ) -> Result<Projection, ProjectionError> {
         let (servers, chroot) = match ensemble.address().split_once('/') {
             Some((servers, chroot)) => (servers, format!("/{chroot}")),
             None => (ensemble.address(), String::new()),
         };
-        let client = Client::connector().with_session_timeout(SESSION).connect(servers).await?;
-        if chroot.is_empty() {
-            return Ok(Projection { client, written: None });
+        let mut client = Client::connector().with_session_timeout(SESSION).connect(servers).await?;
+        if !chroot.is_empty() {
+            client.mkdir(&chroot, &PERSISTENT).await?;
+            client = client.chroot(chroot).map_err(|_| Error::BadArguments(&"chroot"))?;
         }
-        client.mkdir(&chroot, &PERSISTENT).await?;
-        let client = client.chroot(chroot).map_err(|_| Error::BadArguments(&"chroot"))?;
-        Ok(Projection { client, written: None })
+        let this = Projection { client, written: None };
+        this.claim_tree(cluster_id).await?;
+        Ok(this)
+    }
+
+    /// Marks an unused tree as this cluster's. Every Kafka since 0.10.1 marks its own.
+    async fn claim_tree(&self, cluster_id: &str) -> Result<(), ProjectionError> {
+        if self.owner().await?.is_none() {
+            for path in ["/brokers/ids", "/brokers/topics"] {
+                match self.client.list_children(path).await {
+                    // Another node of this cluster may have been quicker.
+                    Ok(names) if !names.is_empty() && self.owner().await?.is_none() => {
+                        return Err(ProjectionError::Unnamed {
+                            own: znodes::cluster_id(cluster_id),
+                        });
+                    }
+                    Ok(_) | Err(Error::NoNode) => {}
+                    Err(error) => return Err(error.into()),
+                }
+            }
+            self.client.mkdir("/cluster", &PERSISTENT).await?;
+            let own = znodes::cluster_id(cluster_id);
+            match self.client.create(CLUSTER_ID, own.as_bytes(), &PERSISTENT).await {
+                Ok(_) | Err(Error::NodeExists) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        match self.owner().await?.unwrap_or_default() {
+            owner if owner == cluster_id => Ok(()),
+            owner => Err(ProjectionError::Foreign { owner }),
+        }
+    }
+
+    /// The id of the cluster that uses the tree.
+    async fn owner(&self) -> Result<Option<String>, Error> {
+        match self.client.get_data(CLUSTER_ID).await {
+            Ok((data, _)) => {
+                let json: serde_json::Value = serde_json::from_slice(&data).unwrap_or_default();
+                Ok(Some(json["id"].as_str().unwrap_or_default().to_owned()))
+            }
+            Err(Error::NoNode) => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
     /// Waits until the session ends.

@@ -33,8 +33,8 @@ pub async fn read(
     new_id: impl FnMut() -> TopicId,
 ) -> Result<OldCluster, ZooKeeperError> {
     let unreachable = || ZooKeeperError::Unreachable(ensemble.address().to_owned());
-    let connector =
-        Client::connector().with_session_timeout(SESSION).with_readonly(true).with_fail_eagerly();
+    // No read-only session: a server that is cut off from its quorum may have old ACLs.
+    let connector = Client::connector().with_session_timeout(SESSION).with_fail_eagerly();
     let connected = tokio::time::timeout(SESSION, connector.connect(ensemble.address())).await;
     let client = connected.map_err(|_| unreachable())?.map_err(|_| unreachable())?;
     let mut znodes = Znodes::default();
@@ -71,6 +71,9 @@ async fn read_some(
         let (data, stat) = match data.await {
             Ok(found) => found,
             Err(Error::NoNode) => continue,
+            Err(Error::NoAuth) if path.starts_with("/kafka-acl") => {
+                return Err(failed(Error::NoAuth));
+            }
             // Kafka hides passwords from other clients.
             Err(Error::NoAuth) => {
                 znodes.hidden.push(path.clone());

@@ -86,3 +86,7 @@ pub fn topic_configs(image: &Image, topic: &TopicName) -> String {
     let configs = image.configs(&ConfigResource::topic(topic.as_str()));
     json!({ "version": 1, "config": configs.cloned().unwrap_or_default() }).to_string()
 }
+
+pub fn cluster_id(id: &str) -> String {
+    json!({"version": "1", "id": id}).to_string()
+}

@@ -6,6 +6,7 @@ use std::fs;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ProcessStats {
     pub rss_kib: u64,
+    pub peak_kib: u64,
     pub descriptors: u64,
     pub threads: u64,
 }
@@ -20,7 +21,12 @@ impl ProcessStats {
         // klog opens no pipe, but inherits those that librdkafka has open in the test.
         let is_own = |target: &&String| !target.starts_with("pipe:");
         let descriptors = open_files(pid).iter().filter(is_own).count() as u64;
-        ProcessStats { rss_kib: field("VmRSS:"), descriptors, threads: field("Threads:") }
+        ProcessStats {
+            rss_kib: field("VmRSS:"),
+            peak_kib: field("VmHWM:"),
+            descriptors,
+            threads: field("Threads:"),
+        }
     }
 }
 

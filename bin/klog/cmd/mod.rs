@@ -13,6 +13,7 @@ pub mod produce;
 pub mod quotas;
 pub mod serve;
 pub mod simulate;
+pub mod tokens;
 pub mod topics;
 pub mod transactions;
 pub mod users;

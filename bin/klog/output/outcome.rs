@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::{ListFormat, Stdout};
 use crate::exit;
+use crate::record::printable_message;
 
 /// Failures, collected while the command continues.
 #[derive(Default)]
@@ -58,8 +59,10 @@ impl Outcome {
             ListFormat::Json => {
                 serde_json::to_string(&Change { done: &done, dry_run: self.dry_run })?
             }
-            ListFormat::Table | ListFormat::Plain if self.dry_run => format!("would {would}"),
-            ListFormat::Table | ListFormat::Plain => did,
+            ListFormat::Table | ListFormat::Plain if self.dry_run => {
+                printable_message(&format!("would {would}"))
+            }
+            ListFormat::Table | ListFormat::Plain => printable_message(&did),
         };
         self.out.buffer().extend_from_slice(line.as_bytes());
         self.out.buffer().push(b'\n');

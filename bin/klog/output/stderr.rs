@@ -10,6 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use parking_lot::Mutex;
 
+use crate::record::printable_message;
+
 const CLEAR_LINE: &str = "\r\x1b[2K";
 
 /// True while the cursor's line shows a progress bar. Its lock also keeps lines whole.
@@ -34,7 +36,7 @@ pub fn message(text: impl Display) {
 /// Prints a line that helps, unless `--quiet` is given.
 pub fn note(text: impl Display) {
     if !QUIET.load(Relaxed) {
-        message(text);
+        message(printable_message(&text.to_string()));
     }
 }
 

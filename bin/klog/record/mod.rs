@@ -11,7 +11,7 @@ mod template;
 pub use json_in::{Timestamp, explain_json_error, parse_json};
 pub use json_out::write_json;
 pub use plain::Plain;
-pub use printable::printable;
+pub use printable::{printable, printable_message};
 pub use template::Template;
 
 /// A record to print. Borrows from the fetched batch.

@@ -29,6 +29,19 @@ pub fn printable(bytes: &[u8]) -> String {
     out
 }
 
+/// As [`printable`], for a message with outside text. Only an indented line may follow another, so
+/// that the text cannot pose as a message or hint of klog's.
+pub fn printable_message(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for (at, line) in text.split('\n').enumerate() {
+        if at > 0 {
+            out.push_str(if line.starts_with(' ') { "\n" } else { "\n  " });
+        }
+        out.push_str(&printable(line.as_bytes()));
+    }
+    out
+}
+
 fn changes_direction(letter: char) -> bool {
     matches!(letter, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }

@@ -10,6 +10,7 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use crate::auth::IssuerKeysFault;
 use crate::auth::{IssuerKeys, JaasLogin, TokenFault, TokenOwner, TokenRules};
 use crate::base::Millis;
 use crate::config::SecurityConfig;
@@ -138,6 +139,10 @@ impl TokenIssuer {
     pub async fn read(&self) -> Result<usize, KeysError> {
         let read = read_keys(&self.url, &self.tls).await;
         *self.last_read.lock() = Some(Instant::now());
+        if read.as_ref().is_err_and(|cause| *cause == IssuerKeysFault::NoKey.into()) {
+            // The issuer has withdrawn the keys from before.
+            self.keys.store(Arc::default());
+        }
         let keys = read?;
         let count = keys.count();
         self.keys.store(Arc::new(keys));

@@ -5,14 +5,18 @@ use std::fmt;
 use std::net::IpAddr;
 
 use crate::auth::{
-    Acl, Operation, PatternType, Permission, Principal, ResourceType, Verdict, target,
+    Acl, Operation, PatternType, Permission, Principal, ResourceType, Verdict, WILDCARD, target,
 };
+use crate::base::quoted;
 use crate::net::ClientLogLimiter;
 
 use super::rights::Right;
 
 /// The target of the audit log's lines.
 pub const AUDIT: &str = "klog::audit";
+
+const UNUSUAL: &str = "none: a name has unusual characters, or is too long";
+const MAX_WORD_BYTES: usize = 300;
 
 /// The right that a client asked for.
 pub struct Question<'a> {
@@ -88,7 +92,7 @@ pub fn remedy(question: &Question<'_>, reason: &Reason) -> String {
     let Question { principal, right, name, .. } = question;
     match reason {
         Reason::NotLoaded => "add the principal to super.users".into(),
-        Reason::Acls(Verdict::Rule(ban)) => format!("klog acls delete {}", flags(ban)),
+        Reason::Acls(Verdict::Rule(ban)) => command("delete", ban),
         _ if right.operation == Operation::ClusterAction => {
             format!(
                 "{principal} needs cluster-action, as a node of the cluster: add it to super.users"
@@ -109,33 +113,30 @@ pub fn remedy(question: &Question<'_>, reason: &Reason) -> String {
                 operation,
                 permission: Permission::Allow,
             };
-            format!("klog acls create {}", flags(&acl))
+            // A star would make the command allow other resources, or other users.
+            match name.contains('*') || principal.name == WILDCARD {
+                true => UNUSUAL.into(),
+                false => command("create", &acl),
+            }
         }
     }
 }
 
-/// An ACL as options of the command line.
-fn flags(acl: &Acl) -> String {
+/// The command that creates or deletes an ACL. The log would escape quotes and backslashes in it.
+fn command(verb: &str, acl: &Acl) -> String {
+    let (principal, target) = (acl.principal.to_string(), acl.target());
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.:,=/@+* ".contains(letter);
+    let words = [&principal, &target, &*acl.host];
+    if !words.iter().all(|word| word.len() <= MAX_WORD_BYTES && word.chars().all(is_plain)) {
+        return UNUSUAL.into();
+    }
     let host = match &*acl.host {
-        "*" => String::new(),
+        WILDCARD => String::new(),
         host => format!(" --host {}", quoted(host)),
     };
-    format!(
-        "--{} {} --do {} --on {}{host}",
-        acl.permission,
-        quoted(&acl.principal.to_string()),
-        acl.operation,
-        quoted(&acl.target())
-    )
-}
-
-/// A word for a shell.
-fn quoted(word: &str) -> String {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.:,=/@%+".contains(letter);
-    match word.chars().all(is_plain) {
-        true => word.into(),
-        false => format!("'{}'", word.replace('\'', "'\\''")),
-    }
+    let (permission, operation) = (acl.permission, acl.operation);
+    let (principal, target) = (quoted(principal), quoted(target));
+    format!("klog acls {verb} --{permission} {principal} --do {operation} --on {target}{host}")
 }
 
 #[cfg(test)]
@@ -160,8 +161,9 @@ mod tests {
             remedy(&ask(FETCH, "orders"), &no_rule),
             "klog acls create --allow 'User:CN=alice, O=Ex' --do read --on topic:orders"
         );
-        let broken = remedy(&ask(FETCH, "a\n'; rm"), &no_rule);
-        assert!(broken.ends_with("--on 'topic:a\n'\\''; rm'"), "{broken}");
+        for name in ["a\n", "x'; rm", "*", "bill*", "$(id)", "a\\"] {
+            assert_eq!(remedy(&ask(FETCH, name), &no_rule), UNUSUAL, "{name}");
+        }
         assert!(
             remedy(&ask(REPLICATE, "kafka-cluster"), &no_rule).ends_with("add it to super.users")
         );

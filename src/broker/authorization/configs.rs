@@ -4,7 +4,7 @@ use super::rights::{
     ALTER_CLUSTER_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_TOPIC_CONFIGS, DESCRIBE_CLUSTER_CONFIGS,
     DESCRIBE_GROUP_CONFIGS, DESCRIBE_TOPIC_CONFIGS, Right,
 };
-use super::{Access, Checked, Guarded, repeated, take_refused};
+use super::{Access, Checked, Guarded, count_repetitions, repeated, take_refused, unless_repeated};
 use crate::auth::CLUSTER_NAME;
 use crate::meta::ResourceKind;
 use crate::wire::describe_configs::{
@@ -14,6 +14,8 @@ use crate::wire::{alter_configs, incremental_alter_configs};
 
 const TOPIC: i8 = ResourceKind::Topic as i8;
 const GROUP: i8 = ResourceKind::Group as i8;
+/// The most groups whose configs one request describes.
+const MAX_GROUPS: usize = 2000;
 
 /// The right on a resource with configs, and the name to ask about. Brokers, their loggers and client
 /// metrics belong to the cluster, and so does what klog does not know.
@@ -31,20 +33,31 @@ const DESCRIBE: [Right; 3] =
 const ALTER: [Right; 3] = [ALTER_TOPIC_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_CLUSTER_CONFIGS];
 
 impl Guarded for DescribeConfigsRequest {
+    /// A broker's id has many spellings, and groups have configs without existing.
+    fn repetitions(&self) -> usize {
+        let groups = self.resources.iter().filter(|it| it.resource_type == GROUP).count();
+        let keys = self
+            .resources
+            .iter()
+            .map(|it| (it.resource_type, right(DESCRIBE, it.resource_type, &it.resource_name).1));
+        count_repetitions(keys) + groups.saturating_sub(MAX_GROUPS)
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<DescribeConfigsResponse> {
         let refused = take_refused(&mut self.resources, |resource| {
             let (right, name) = right(DESCRIBE, resource.resource_type, &resource.resource_name);
-            access.allows(right, name)
+            access.check(right, name)
         });
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |resource: DescribeConfigsResource| DescribeConfigsResult {
-            error_code: right(DESCRIBE, resource.resource_type, "").0.error().to_wire(),
-            resource_type: resource.resource_type,
-            resource_name: resource.resource_name,
-            ..Default::default()
-        };
+        let refusal =
+            |(resource, error_code): (DescribeConfigsResource, i16)| DescribeConfigsResult {
+                error_code,
+                resource_type: resource.resource_type,
+                resource_name: resource.resource_name,
+                ..Default::default()
+            };
         Checked::partly(move |response: &mut DescribeConfigsResponse| {
             response.results.extend(refused.into_iter().map(refusal));
         })
@@ -62,13 +75,14 @@ macro_rules! alter {
                 let repeated = repeated(self.resources.iter().map(key));
                 let refused = take_refused(&mut self.resources, |resource| {
                     let (right, name) = right(ALTER, resource.resource_type, &resource.resource_name);
-                    repeated.contains(&key(resource)) || access.allows(right, name)
+                    let checked = access.check(right, name);
+                    checked.map_err(|code| unless_repeated(repeated.contains(&key(resource)), code))
                 });
                 if refused.is_empty() {
                     return Checked::Allowed;
                 }
-                let refusal = |resource: $module::AlterConfigsResource| $module::AlterConfigsResourceResponse {
-                    error_code: right(ALTER, resource.resource_type, "").0.error().to_wire(),
+                let refusal = |(resource, error_code): ($module::AlterConfigsResource, i16)| $module::AlterConfigsResourceResponse {
+                    error_code,
                     resource_type: resource.resource_type,
                     resource_name: resource.resource_name,
                     ..Default::default()

@@ -2,9 +2,8 @@
 
 use super::rights::{
     COMMIT_IN_GROUP, COMMIT_OFFSET, DELETE_IN_GROUP, DELETE_OFFSET, FETCH_IN_GROUP, FETCH_OFFSET,
-    Right,
 };
-use super::{Access, Checked, Guarded, take_refused};
+use super::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::base::TopicId;
 use crate::wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitResponse,
@@ -22,11 +21,11 @@ use crate::wire::offset_fetch::{
 
 impl Guarded for OffsetCommitRequest {
     fn authorize(&mut self, access: &Access) -> Checked<OffsetCommitResponse> {
-        let refusal = |topic: OffsetCommitRequestTopic, right: Right| {
+        let refusal = |(topic, error_code): (OffsetCommitRequestTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| OffsetCommitResponsePartition {
                     partition_index: partition.partition_index,
-                    error_code: right.error().to_wire(),
+                    error_code,
                     ..Default::default()
                 });
             OffsetCommitResponseTopic {
@@ -38,23 +37,18 @@ impl Guarded for OffsetCommitRequest {
         };
         if !access.allows(COMMIT_IN_GROUP, &self.group_id) {
             let topics = std::mem::take(&mut self.topics).into_iter();
-            let topics = topics.map(|topic| refusal(topic, COMMIT_IN_GROUP)).collect();
+            let topics =
+                topics.map(|topic| refusal((topic, COMMIT_IN_GROUP.error().to_wire()))).collect();
             return Checked::Refused(OffsetCommitResponse { topics, ..Default::default() });
         }
         let refused = take_refused(&mut self.topics, |topic| {
-            let name = if access.version >= 10 {
-                access.topic_name(topic.topic_id)
-            } else {
-                Some(&*topic.name)
-            };
-            name.is_none_or(|name| access.allows(COMMIT_OFFSET, name))
+            access.check_topic(COMMIT_OFFSET, access.version >= 10, &topic.name, topic.topic_id)
         });
         if refused.is_empty() {
             return Checked::Allowed;
         }
         Checked::partly(move |response: &mut OffsetCommitResponse| {
-            let refused = refused.into_iter().map(|topic| refusal(topic, COMMIT_OFFSET));
-            response.topics.extend(refused);
+            response.topics.extend(refused.into_iter().map(refusal));
         })
     }
 }
@@ -66,15 +60,15 @@ impl Guarded for OffsetDeleteRequest {
             return Checked::Refused(OffsetDeleteResponse { error_code, ..Default::default() });
         }
         let refused =
-            take_refused(&mut self.topics, |topic| access.allows(DELETE_OFFSET, &topic.name));
+            take_refused(&mut self.topics, |topic| access.check(DELETE_OFFSET, &topic.name));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: OffsetDeleteRequestTopic| {
+        let refusal = |(topic, error_code): (OffsetDeleteRequestTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
                     partition_index: partition.partition_index,
-                    error_code: DELETE_OFFSET.error().to_wire(),
+                    error_code,
                     ..Default::default()
                 });
             let partitions = partitions.collect();
@@ -87,17 +81,32 @@ impl Guarded for OffsetDeleteRequest {
 }
 
 impl Guarded for OffsetFetchRequest {
+    fn repetitions(&self) -> usize {
+        let old = self.topics.iter().flatten();
+        let old = old.flat_map(|it| it.partition_indexes.iter().map(|at| (&it.name, at)));
+        let in_group =
+            |group: &OffsetFetchRequestGroup| {
+                let topics = group.topics.iter().flatten();
+                count_repetitions(topics.flat_map(|it| {
+                    it.partition_indexes.iter().map(|at| (&it.name, it.topic_id, at))
+                }))
+            };
+        count_repetitions(old)
+            + count_repetitions(self.groups.iter().map(|group| &group.group_id))
+            + self.groups.iter().map(in_group).sum::<usize>()
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<OffsetFetchResponse> {
         if access.version >= 8 { several_groups(self, access) } else { one_group(self, access) }
     }
 }
 
 fn one_group(request: &mut OffsetFetchRequest, access: &Access) -> Checked<OffsetFetchResponse> {
-    let refusal = |topic: OffsetFetchRequestTopic, right: Right| {
+    let refusal = |(topic, error_code): (OffsetFetchRequestTopic, i16)| {
         let partitions = topic.partition_indexes.iter().map(|index| OffsetFetchResponsePartition {
             partition_index: *index,
             committed_offset: -1,
-            error_code: right.error().to_wire(),
+            error_code,
             ..Default::default()
         });
         let partitions = partitions.collect();
@@ -106,8 +115,9 @@ fn one_group(request: &mut OffsetFetchRequest, access: &Access) -> Checked<Offse
     if !access.allows(FETCH_IN_GROUP, &request.group_id) {
         let topics = request.topics.take().unwrap_or_default().into_iter();
         // Version 1 has no error for the group.
-        let topics =
-            topics.filter(|_| access.version < 2).map(|topic| refusal(topic, FETCH_IN_GROUP));
+        let topics = topics
+            .filter(|_| access.version < 2)
+            .map(|topic| refusal((topic, FETCH_IN_GROUP.error().to_wire())));
         return Checked::Refused(OffsetFetchResponse {
             topics: topics.collect(),
             error_code: FETCH_IN_GROUP.error().to_wire(),
@@ -120,14 +130,14 @@ fn one_group(request: &mut OffsetFetchRequest, access: &Access) -> Checked<Offse
             response.topics.retain(|topic| access.permits(FETCH_OFFSET, &topic.name));
         });
     };
-    let refused = take_refused(topics, |topic| access.allows(FETCH_OFFSET, &topic.name));
+    let refused = take_refused(topics, |topic| access.check(FETCH_OFFSET, &topic.name));
     if refused.is_empty() {
         return Checked::Allowed;
     }
     Checked::partly(move |response: &mut OffsetFetchResponse| {
         // An error of the whole group comes without topics.
         let refused = refused.into_iter().filter(|_| response.error_code == 0);
-        response.topics.extend(refused.map(|topic| refusal(topic, FETCH_OFFSET)));
+        response.topics.extend(refused.map(refusal));
     })
 }
 
@@ -136,11 +146,10 @@ fn several_groups(
     access: &Access,
 ) -> Checked<OffsetFetchResponse> {
     let refused =
-        take_refused(&mut request.groups, |group| access.allows(FETCH_IN_GROUP, &group.group_id));
+        take_refused(&mut request.groups, |group| access.check(FETCH_IN_GROUP, &group.group_id));
     let by_id = access.version >= 10;
     let may_fetch = |topic: &OffsetFetchRequestTopics| {
-        let name = if by_id { access.topic_name(topic.topic_id) } else { Some(&*topic.name) };
-        name.is_none_or(|name| access.allows(FETCH_OFFSET, name))
+        access.check_topic(FETCH_OFFSET, by_id, &topic.name, topic.topic_id)
     };
     // The refused topics of each group; `None` if it asked for all.
     let refused_in = |group: &mut OffsetFetchRequestGroup| {
@@ -154,7 +163,7 @@ fn several_groups(
     let access = access.clone();
     let is_seen = move |name: &str, id: TopicId| {
         let name = if by_id { access.topic_name(id) } else { Some(name) };
-        name.is_none_or(|name| access.permits(FETCH_OFFSET, name))
+        name.is_some_and(|name| access.permits(FETCH_OFFSET, name))
     };
     Checked::partly(move |response: &mut OffsetFetchResponse| {
         for (group, refused) in response.groups.iter_mut().zip(refused_topics) {
@@ -164,19 +173,19 @@ fn several_groups(
                 Some(refused) => group.topics.extend(refused.into_iter().map(topic_refusal)),
             }
         }
-        response.groups.extend(refused.into_iter().map(|group| OffsetFetchResponseGroup {
-            group_id: group.group_id,
-            error_code: FETCH_IN_GROUP.error().to_wire(),
-            ..Default::default()
+        response.groups.extend(refused.into_iter().map(|(group, error_code)| {
+            OffsetFetchResponseGroup { group_id: group.group_id, error_code, ..Default::default() }
         }));
     })
 }
 
-fn topic_refusal(topic: OffsetFetchRequestTopics) -> OffsetFetchResponseTopics {
+fn topic_refusal(
+    (topic, error_code): (OffsetFetchRequestTopics, i16),
+) -> OffsetFetchResponseTopics {
     let partitions = topic.partition_indexes.iter().map(|index| OffsetFetchResponsePartitions {
         partition_index: *index,
         committed_offset: -1,
-        error_code: FETCH_OFFSET.error().to_wire(),
+        error_code,
         ..Default::default()
     });
     OffsetFetchResponseTopics {

@@ -5,7 +5,7 @@ use super::rights::{
     FIND_GROUP, FIND_TRANSACTION, HEARTBEAT, JOIN_GROUP, LEAVE_GROUP, LIST_ALL_GROUPS, LIST_GROUP,
     SUBSCRIBE, SYNC_GROUP,
 };
-use super::{Access, Checked, Guarded, take_refused};
+use super::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::auth::{CLUSTER_NAME, ResourceType};
 use crate::wire::consumer_group_describe::{
     Assignment, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse,
@@ -89,12 +89,17 @@ impl Guarded for FindCoordinatorRequest {
                 }),
             };
         }
-        let refused = take_refused(&mut self.coordinator_keys, |key| access.allows(right, key));
+        let refused = take_refused(&mut self.coordinator_keys, |key| access.check(right, key));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal =
-            move |key| Coordinator { key, node_id: -1, port: -1, error_code, ..Default::default() };
+        let refusal = |(key, error_code)| Coordinator {
+            key,
+            node_id: -1,
+            port: -1,
+            error_code,
+            ..Default::default()
+        };
         Checked::partly(move |response: &mut FindCoordinatorResponse| {
             response.coordinators.extend(refused.into_iter().map(refusal));
         })
@@ -102,14 +107,15 @@ impl Guarded for FindCoordinatorRequest {
 }
 
 impl Guarded for DescribeGroupsRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.groups)
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<DescribeGroupsResponse> {
-        let refused = take_refused(&mut self.groups, |group| access.allows(DESCRIBE_GROUP, group));
+        let refused = take_refused(&mut self.groups, |group| access.check(DESCRIBE_GROUP, group));
         let (access, with_operations) = (access.clone(), self.include_authorized_operations);
-        let refusal = |group_id| DescribedGroup {
-            group_id,
-            error_code: DESCRIBE_GROUP.error().to_wire(),
-            ..Default::default()
-        };
+        let refusal =
+            |(group_id, error_code)| DescribedGroup { group_id, error_code, ..Default::default() };
         Checked::partly(move |response: &mut DescribeGroupsResponse| {
             for group in response.groups.iter_mut().filter(|_| with_operations) {
                 group.authorized_operations =
@@ -121,15 +127,16 @@ impl Guarded for DescribeGroupsRequest {
 }
 
 impl Guarded for ConsumerGroupDescribeRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.group_ids)
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<ConsumerGroupDescribeResponse> {
         let refused =
-            take_refused(&mut self.group_ids, |group| access.allows(DESCRIBE_CONSUMERS, group));
+            take_refused(&mut self.group_ids, |group| access.check(DESCRIBE_CONSUMERS, group));
         let (access, with_operations) = (access.clone(), self.include_authorized_operations);
-        let refusal = |group_id| ConsumerGroup {
-            group_id,
-            error_code: DESCRIBE_CONSUMERS.error().to_wire(),
-            ..Default::default()
-        };
+        let refusal =
+            |(group_id, error_code)| ConsumerGroup { group_id, error_code, ..Default::default() };
         Checked::partly(move |response: &mut ConsumerGroupDescribeResponse| {
             for group in &mut response.groups {
                 if with_operations {
@@ -174,13 +181,13 @@ impl Guarded for ListGroupsRequest {
 impl Guarded for DeleteGroupsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<DeleteGroupsResponse> {
         let refused =
-            take_refused(&mut self.groups_names, |group| access.allows(DELETE_GROUP, group));
+            take_refused(&mut self.groups_names, |group| access.check(DELETE_GROUP, group));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |group_id| DeletableGroupResult {
+        let refusal = |(group_id, error_code)| DeletableGroupResult {
             group_id,
-            error_code: DELETE_GROUP.error().to_wire(),
+            error_code,
             ..Default::default()
         };
         Checked::partly(move |response: &mut DeleteGroupsResponse| {

@@ -6,8 +6,10 @@ use bytestring::ByteString;
 use super::rights::{
     AUTO_CREATE, AUTO_CREATE_ANY, DESCRIBE_TOPIC, FIND_CONTROLLERS, SEE_CONTROLLERS, SEE_TOPIC,
 };
-use super::{Access, Checked, Guarded, take_refused};
+use super::{Access, Checked, Guarded, Pass, take_refused};
 use crate::auth::{CLUSTER_NAME, ResourceType};
+use crate::base::ErrorCode;
+use crate::broker::handlers::metadata::refuse_malformed;
 use crate::wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use crate::wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 use crate::wire::describe_topic_partitions::{
@@ -50,6 +52,9 @@ open_requests! {
 
 impl Guarded for MetadataRequest {
     fn authorize(&mut self, access: &Access) -> Checked<MetadataResponse> {
+        if let Some(response) = refuse_malformed(access.version, self) {
+            return Checked::Refused(response);
+        }
         let is_for_all = match &self.topics {
             None => true,
             Some(topics) => access.version == 0 && topics.is_empty(),
@@ -58,7 +63,7 @@ impl Guarded for MetadataRequest {
         let may_create = by_client && access.node.config.auto_create_topics;
         let refused = match &mut self.topics {
             Some(topics) if !is_for_all => {
-                take_refused(topics, |topic| may_see(access, topic, may_create))
+                take_refused(topics, |topic| check_topic(access, topic, may_create))
             }
             _ => Vec::new(),
         };
@@ -93,22 +98,24 @@ fn name(name: &Option<ByteString>) -> &str {
     name.as_deref().unwrap_or_default()
 }
 
-fn may_see(access: &Access, topic: &MetadataRequestTopic, may_create: bool) -> bool {
-    let name = match topic.topic_id.is_zero() {
-        true => topic.name.as_deref(),
-        false => access.topic_name(topic.topic_id),
-    };
-    // The handler refuses a topic without a name or a known id.
-    let Some(name) = name else { return true };
-    let would_create = may_create && access.image.topic(name).is_none();
-    let may_create =
-        || access.permits(AUTO_CREATE_ANY, CLUSTER_NAME) || access.allows(AUTO_CREATE, name);
-    access.allows(SEE_TOPIC, name) && (!would_create || may_create())
+/// The name of an entry with an id does not count.
+fn check_topic(
+    access: &Access,
+    topic: &MetadataRequestTopic,
+    may_create: bool,
+) -> Result<Pass, ErrorCode> {
+    let (by_id, name) = (!topic.topic_id.is_zero(), name(&topic.name));
+    let pass = access.check_topic(SEE_TOPIC, by_id, name, topic.topic_id)?;
+    let would_create = may_create && !by_id && access.image.topic(name).is_none();
+    match would_create && !access.permits(AUTO_CREATE_ANY, CLUSTER_NAME) {
+        true => access.check(AUTO_CREATE, name),
+        false => Ok(pass),
+    }
 }
 
-fn refusal(topic: MetadataRequestTopic) -> MetadataResponseTopic {
+fn refusal((topic, error_code): (MetadataRequestTopic, i16)) -> MetadataResponseTopic {
     MetadataResponseTopic {
-        error_code: SEE_TOPIC.error().to_wire(),
+        error_code,
         name: topic.name.filter(|_| topic.topic_id.is_zero()),
         topic_id: topic.topic_id,
         ..Default::default()
@@ -125,13 +132,14 @@ impl Guarded for DescribeTopicPartitionsRequest {
             self.topics = seen.map(request).collect();
         } else {
             refused =
-                take_refused(&mut self.topics, |topic| access.allows(DESCRIBE_TOPIC, &topic.name));
+                take_refused(&mut self.topics, |topic| access.check(DESCRIBE_TOPIC, &topic.name));
         }
-        let refusal = |topic: TopicRequest| DescribeTopicPartitionsResponseTopic {
-            error_code: DESCRIBE_TOPIC.error().to_wire(),
-            name: Some(topic.name),
-            ..Default::default()
-        };
+        let refusal =
+            |(topic, error_code): (TopicRequest, i16)| DescribeTopicPartitionsResponseTopic {
+                error_code,
+                name: Some(topic.name),
+                ..Default::default()
+            };
         // To the handler, no topics would mean all.
         if self.topics.is_empty() {
             let topics = refused.into_iter().map(refusal).collect();

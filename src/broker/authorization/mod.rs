@@ -2,7 +2,8 @@
 //!
 //! Each request has a [`Guarded`] implementation, without which it cannot be in the table of served
 //! APIs. The implementation takes the refused parts out of the request, and adds their errors to the
-//! response. Without an authorizer, none of this runs.
+//! response. An item of a list stays only with a [`Pass`], which only a successful check makes, so the
+//! handler never decides about rights. Without an authorizer, only the limit on repetitions applies.
 
 mod audit;
 mod cluster;
@@ -28,10 +29,10 @@ use self::rights::Right;
 use super::dispatch::{Call, Origin};
 use super::node::Node;
 use super::reply::Reply;
-use crate::auth::{CLUSTER_NAME, Client, Permission, Principal, Verdict};
-use crate::base::TopicId;
+use crate::auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
+use crate::base::{ErrorCode, TopicId};
 use crate::config::BrokerConfig;
-use crate::meta::{Image, METADATA_VERSION_FEATURE};
+use crate::meta::Image;
 use crate::net::ClientLogLimiter;
 use crate::wire::Request;
 
@@ -85,10 +86,12 @@ impl Access {
     /// `None` without an authorizer.
     pub fn new<R: Request>(node: &Arc<Node>, origin: &Origin, version: i16) -> Option<Access> {
         let authorizer = node.authorizer.as_ref()?;
+        // In this order: the image of a node that is catching up has ACLs that were deleted since.
+        let is_loaded = node.store.is_current();
         let image = node.image();
         Some(Access {
             is_super: authorizer.super_users.contains(&origin.principal),
-            is_loaded: image.features().contains_key(METADATA_VERSION_FEATURE),
+            is_loaded,
             principal: origin.principal.clone(),
             address: origin.peer.ip(),
             for_controller: node.has_controller_at(&origin.listener),
@@ -105,6 +108,37 @@ impl Access {
         let (allowed, reason) = self.decide(right, name);
         self.log(right, name, allowed, &reason);
         allowed
+    }
+
+    /// As [`Self::allows`], for an item of a request.
+    fn check(&self, right: Right, name: &str) -> Result<Pass, ErrorCode> {
+        if self.allows(right, name) { Ok(Pass(())) } else { Err(right.error()) }
+    }
+
+    /// Checks a topic that a request names by its id if `by_id`, else by its name. The topic of an
+    /// unknown id may appear before the handler runs, so the id does not pass.
+    fn check_topic(
+        &self,
+        right: Right,
+        by_id: bool,
+        name: &str,
+        id: TopicId,
+    ) -> Result<Pass, ErrorCode> {
+        match by_id {
+            true => self.check(right, self.topic_name(id).ok_or_else(|| self.unknown_id())?),
+            false => self.check(right, name),
+        }
+    }
+
+    /// The error for an id that no topic has. A client without a right on any topic gets the same
+    /// error for all ids.
+    pub fn unknown_id(&self) -> ErrorCode {
+        let is_open = self.node.authorizer.as_ref().is_none_or(|it| it.allow_without_acls);
+        let has_grants = || self.image.acls().has_grants(&self.principal, ResourceType::Topic);
+        match self.is_super || is_open || has_grants() {
+            true => ErrorCode::UnknownTopicId,
+            false => ErrorCode::TopicAuthorizationFailed,
+        }
     }
 
     /// As [`Self::allows`], for a right on the cluster.
@@ -154,6 +188,9 @@ impl Access {
     }
 }
 
+/// The proof that an item of a request has passed its check.
+struct Pass(());
+
 /// Adds to a response what the client may not see or do.
 type Completion<T> = Box<dyn FnOnce(&mut T) + Send>;
 
@@ -179,6 +216,11 @@ impl<T> Checked<T> {
 pub trait Guarded: Request {
     /// Takes out of the request what the client may not do.
     fn authorize(&mut self, access: &Access) -> Checked<Self::Response>;
+
+    /// How often the request repeats a resource whose description is much longer than its name.
+    fn repetitions(&self) -> usize {
+        0
+    }
 }
 
 /// Calls a handler for the allowed parts of a request.
@@ -190,6 +232,7 @@ pub fn guard<R: Guarded>(
 where
     R::Response: Send + 'static,
 {
+    call.checked_image = Some(access.image.clone());
     match call.request.authorize(access) {
         Checked::Allowed => handler(call),
         Checked::Refused(response) => Reply::ready(response),
@@ -198,12 +241,29 @@ where
     }
 }
 
-/// Takes the refused items out of a list.
-fn take_refused<T>(items: &mut Vec<T>, mut is_allowed: impl FnMut(&T) -> bool) -> Vec<T> {
-    items.extract_if(.., |item| !is_allowed(item)).collect()
+/// Takes the items without a pass out of a list, each with its error code.
+fn take_refused<T>(
+    items: &mut Vec<T>,
+    mut check: impl FnMut(&T) -> Result<Pass, ErrorCode>,
+) -> Vec<(T, i16)> {
+    let mut codes = Vec::new();
+    let is_refused = |item: &mut T| check(item).map_err(|code| codes.push(code.to_wire())).is_err();
+    let refused: Vec<T> = items.extract_if(.., is_refused).collect();
+    refused.into_iter().zip(codes).collect()
 }
 
-/// The items that occur more than once. Handlers refuse them, whatever the client may do.
+/// The number of items that equal an earlier one.
+fn count_repetitions<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> usize {
+    let mut seen = HashSet::new();
+    keys.into_iter().filter_map(|key| seen.replace(key)).count()
+}
+
+/// Kafka refuses a repeated item before it looks at the rights.
+fn unless_repeated(is_repeated: bool, code: ErrorCode) -> ErrorCode {
+    if is_repeated { ErrorCode::InvalidRequest } else { code }
+}
+
+/// The items that occur more than once.
 fn repeated<K: Eq + Hash>(keys: impl Iterator<Item = K>) -> HashSet<K> {
     let mut seen = HashSet::new();
     let mut repeated = HashSet::new();

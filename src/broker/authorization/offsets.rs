@@ -3,7 +3,7 @@
 use super::rights::{
     DELETE_RECORDS, DESCRIBE_PRODUCERS, FIND_EPOCH, FIND_EPOCH_AS_REPLICA, LIST_OFFSETS,
 };
-use super::{Access, Checked, Guarded, take_refused};
+use super::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::auth::CLUSTER_NAME;
 use crate::wire::delete_records::{
     DeleteRecordsPartitionResult, DeleteRecordsRequest, DeleteRecordsResponse, DeleteRecordsTopic,
@@ -25,15 +25,15 @@ use crate::wire::offset_for_leader_epoch::{
 impl Guarded for ListOffsetsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<ListOffsetsResponse> {
         let refused =
-            take_refused(&mut self.topics, |topic| access.allows(LIST_OFFSETS, &topic.name));
+            take_refused(&mut self.topics, |topic| access.check(LIST_OFFSETS, &topic.name));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: ListOffsetsTopic| {
+        let refusal = |(topic, error_code): (ListOffsetsTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| ListOffsetsPartitionResponse {
                     partition_index: partition.partition_index,
-                    error_code: LIST_OFFSETS.error().to_wire(),
+                    error_code,
                     ..Default::default()
                 });
             let partitions = partitions.collect();
@@ -52,14 +52,14 @@ impl Guarded for OffsetForLeaderEpochRequest {
             return Checked::Allowed;
         }
         let refused =
-            take_refused(&mut self.topics, |topic| access.allows(FIND_EPOCH, &topic.topic));
+            take_refused(&mut self.topics, |topic| access.check(FIND_EPOCH, &topic.topic));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: OffsetForLeaderTopic| {
+        let refusal = |(topic, error_code): (OffsetForLeaderTopic, i16)| {
             let partitions = topic.partitions.iter().map(|partition| EpochEndOffset {
                 partition: partition.partition,
-                error_code: FIND_EPOCH.error().to_wire(),
+                error_code,
                 ..Default::default()
             });
             let partitions = partitions.collect();
@@ -74,16 +74,16 @@ impl Guarded for OffsetForLeaderEpochRequest {
 impl Guarded for DeleteRecordsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<DeleteRecordsResponse> {
         let refused =
-            take_refused(&mut self.topics, |topic| access.allows(DELETE_RECORDS, &topic.name));
+            take_refused(&mut self.topics, |topic| access.check(DELETE_RECORDS, &topic.name));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: DeleteRecordsTopic| {
+        let refusal = |(topic, error_code): (DeleteRecordsTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| DeleteRecordsPartitionResult {
                     partition_index: partition.partition_index,
                     low_watermark: -1,
-                    error_code: DELETE_RECORDS.error().to_wire(),
+                    error_code,
                     ..Default::default()
                 });
             let partitions = partitions.collect();
@@ -96,16 +96,23 @@ impl Guarded for DeleteRecordsRequest {
 }
 
 impl Guarded for DescribeProducersRequest {
+    fn repetitions(&self) -> usize {
+        let topics = self.topics.iter();
+        count_repetitions(
+            topics.flat_map(|it| it.partition_indexes.iter().map(|at| (&it.name, at))),
+        )
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<DescribeProducersResponse> {
         let refused =
-            take_refused(&mut self.topics, |topic| access.allows(DESCRIBE_PRODUCERS, &topic.name));
+            take_refused(&mut self.topics, |topic| access.check(DESCRIBE_PRODUCERS, &topic.name));
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: TopicRequest| {
+        let refusal = |(topic, error_code): (TopicRequest, i16)| {
             let partitions = topic.partition_indexes.iter().map(|index| PartitionResponse {
                 partition_index: *index,
-                error_code: DESCRIBE_PRODUCERS.error().to_wire(),
+                error_code,
                 ..Default::default()
             });
             let partitions = partitions.collect();

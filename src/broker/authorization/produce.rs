@@ -1,6 +1,6 @@
 //! Produce. Without permission for one topic, the batches for the others are still appended.
 
-use super::rights::{PRODUCE, PRODUCE_IN_TRANSACTION, Right};
+use super::rights::{PRODUCE, PRODUCE_IN_TRANSACTION};
 use super::{Access, Checked, Guarded, take_refused};
 use crate::wire::Records;
 use crate::wire::produce::{
@@ -20,22 +20,18 @@ impl Guarded for ProduceRequest {
                 return Checked::Closed;
             }
             let topics = std::mem::take(&mut self.topic_data).into_iter();
-            let responses = topics.map(|topic| refusal(topic, PRODUCE_IN_TRANSACTION)).collect();
+            let error_code = PRODUCE_IN_TRANSACTION.error().to_wire();
+            let responses = topics.map(|topic| refusal((topic, error_code))).collect();
             return Checked::Refused(ProduceResponse { responses, ..Default::default() });
         }
         let refused = take_refused(&mut self.topic_data, |topic| {
-            let name = if access.version >= 13 {
-                access.topic_name(topic.topic_id)
-            } else {
-                Some(&*topic.name)
-            };
-            name.is_none_or(|name| access.allows(PRODUCE, name))
+            access.check_topic(PRODUCE, access.version >= 13, &topic.name, topic.topic_id)
         });
         if refused.is_empty() {
             return Checked::Allowed;
         }
         Checked::partly(move |response: &mut ProduceResponse| {
-            response.responses.extend(refused.into_iter().map(|topic| refusal(topic, PRODUCE)));
+            response.responses.extend(refused.into_iter().map(refusal));
         })
     }
 }
@@ -51,10 +47,10 @@ fn has_transactional_batch(request: &ProduceRequest) -> bool {
     })
 }
 
-fn refusal(topic: TopicProduceData, right: Right) -> TopicProduceResponse {
+fn refusal((topic, error_code): (TopicProduceData, i16)) -> TopicProduceResponse {
     let partition = |index| PartitionProduceResponse {
         index,
-        error_code: right.error().to_wire(),
+        error_code,
         base_offset: -1,
         ..Default::default()
     };

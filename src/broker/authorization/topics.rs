@@ -1,14 +1,16 @@
 //! APIs that create and delete topics.
 
-use bytestring::ByteString;
+use std::collections::HashSet;
+use std::hash::Hash;
 
 use super::rights::{
     CREATE_ANY_TOPIC, CREATE_PARTITIONS, CREATE_TOPIC, DELETE_ANY_TOPIC, DELETE_TOPIC,
     SEE_DELETED_TOPIC, SEE_NEW_CONFIGS,
 };
-use super::{Access, Checked, Guarded, repeated, take_refused};
+use super::{Access, Checked, Guarded, Pass, repeated, take_refused, unless_repeated};
 use crate::auth::CLUSTER_NAME;
-use crate::base::{ErrorCode, TopicId};
+use crate::base::ErrorCode;
+use crate::broker::handlers::delete_topics::take_topics;
 use crate::wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
     CreatePartitionsTopicResult,
@@ -26,14 +28,19 @@ impl Guarded for CreateTopicsRequest {
         if !access.permits(CREATE_ANY_TOPIC, CLUSTER_NAME) {
             let repeated = repeated(self.topics.iter().map(|topic| topic.name.clone()));
             refused = take_refused(&mut self.topics, |topic| {
-                repeated.contains(&topic.name) || access.allows(CREATE_TOPIC, &topic.name)
+                let checked = access.check(CREATE_TOPIC, &topic.name);
+                checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
             });
+            keep_first(&mut refused, |topic| topic.name.clone());
         }
         let access = access.clone();
-        let refusal = |topic: CreatableTopic| CreatableTopicResult {
+        let refusal = |(topic, error_code): (CreatableTopic, i16)| CreatableTopicResult {
             name: topic.name,
-            error_code: CREATE_TOPIC.error().to_wire(),
-            error_message: Some("Authorization failed.".into()),
+            error_code,
+            error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
+                true => "Authorization failed.".into(),
+                false => "the request names this topic twice".into(),
+            }),
             ..Default::default()
         };
         Checked::partly(move |response: &mut CreateTopicsResponse| {
@@ -58,68 +65,65 @@ impl Guarded for DeleteTopicsRequest {
         if !access.node.config.delete_topics || access.permits(DELETE_ANY_TOPIC, CLUSTER_NAME) {
             return Checked::Allowed;
         }
-        let by_name = |name: &ByteString, id| DeleteTopicState {
-            name: Some(name.clone()),
-            topic_id: id,
-            ..Default::default()
-        };
-        let mut refused: Vec<DeleteTopicState> = Vec::new();
-        let names = repeated(self.topic_names.iter().cloned());
-        let of_names = take_refused(&mut self.topic_names, |name| {
-            names.contains(name) || may_delete(access, name)
-        });
-        refused.extend(of_names.iter().map(|name| by_name(name, TopicId::ZERO)));
+        let mut topics = take_topics(self);
         let key = |topic: &DeleteTopicState| (topic.name.clone(), topic.topic_id);
-        let topics = repeated(self.topics.iter().map(key));
-        let of_topics = take_refused(&mut self.topics, |topic| match &topic.name {
-            _ if topics.contains(&key(topic)) => true,
-            Some(_) if !topic.topic_id.is_zero() => true,
-            Some(name) => may_delete(access, name),
-            // An unknown id is no secret.
-            None => access
-                .topic_name(topic.topic_id)
-                .is_none_or(|name| access.allows(DELETE_TOPIC, name)),
+        let repeated = repeated(topics.iter().map(key));
+        let mut refused = take_refused(&mut topics, |topic| {
+            let checked = check_deletion(access, topic);
+            checked.map_err(|code| unless_repeated(repeated.contains(&key(topic)), code))
         });
-        refused.extend(of_topics.into_iter().map(|topic| {
-            let name = access
-                .topic_name(topic.topic_id)
-                .filter(|name| access.permits(SEE_DELETED_TOPIC, name));
-            DeleteTopicState { name: topic.name.or(name.map(Into::into)), ..topic }
-        }));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
-        let refusal = |topic: DeleteTopicState| DeletableTopicResult {
-            name: topic.name,
-            topic_id: topic.topic_id,
-            error_code: DELETE_TOPIC.error().to_wire(),
-            ..Default::default()
+        keep_first(&mut refused, key);
+        self.topics = topics;
+        let refusal = |(topic, error_code): (DeleteTopicState, i16)| {
+            let name = access.topic_name(topic.topic_id);
+            let name = name.filter(|name| access.permits(SEE_DELETED_TOPIC, name));
+            DeletableTopicResult {
+                name: topic.name.or(name.map(Into::into)),
+                topic_id: topic.topic_id,
+                error_code,
+                ..Default::default()
+            }
         };
+        let refused: Vec<DeletableTopicResult> = refused.into_iter().map(refusal).collect();
         Checked::partly(move |response: &mut DeleteTopicsResponse| {
-            response.responses.extend(refused.into_iter().map(refusal));
+            response.responses.extend(refused);
         })
     }
 }
 
 /// Only a client that may describe a topic learns that it does not exist.
-fn may_delete(access: &Access, name: &str) -> bool {
-    let is_missing = access.image.topic(name).is_none();
-    is_missing && access.permits(SEE_DELETED_TOPIC, name) || access.allows(DELETE_TOPIC, name)
+fn check_deletion(access: &Access, topic: &DeleteTopicState) -> Result<Pass, ErrorCode> {
+    match (topic.name.as_deref(), topic.topic_id.is_zero()) {
+        (Some(_), false) | (None, true) => Err(ErrorCode::InvalidRequest),
+        (None, false) => access.check_topic(DELETE_TOPIC, true, "", topic.topic_id),
+        (Some(name), true)
+            if access.image.topic(name).is_none() && access.permits(SEE_DELETED_TOPIC, name) =>
+        {
+            Err(ErrorCode::UnknownTopicOrPartition)
+        }
+        (Some(name), true) => access.check(DELETE_TOPIC, name),
+    }
+}
+
+/// A repeated topic has one result.
+fn keep_first<T, K: Eq + Hash>(refused: &mut Vec<(T, i16)>, key: impl Fn(&T) -> K) {
+    let mut seen = HashSet::new();
+    refused.retain(|(topic, _)| seen.insert(key(topic)));
 }
 
 impl Guarded for CreatePartitionsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<CreatePartitionsResponse> {
         let repeated = repeated(self.topics.iter().map(|topic| topic.name.clone()));
-        let refused = take_refused(&mut self.topics, |topic| {
-            repeated.contains(&topic.name) || access.allows(CREATE_PARTITIONS, &topic.name)
+        let mut refused = take_refused(&mut self.topics, |topic| {
+            let checked = access.check(CREATE_PARTITIONS, &topic.name);
+            checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
         });
+        keep_first(&mut refused, |topic| topic.name.clone());
         if refused.is_empty() {
             return Checked::Allowed;
         }
-        let refusal = |topic: CreatePartitionsTopic| CreatePartitionsTopicResult {
-            name: topic.name,
-            error_code: ErrorCode::TopicAuthorizationFailed.to_wire(),
-            ..Default::default()
+        let refusal = |(topic, error_code): (CreatePartitionsTopic, i16)| {
+            CreatePartitionsTopicResult { name: topic.name, error_code, ..Default::default() }
         };
         Checked::partly(move |response: &mut CreatePartitionsResponse| {
             response.results.extend(refused.into_iter().map(refusal));

@@ -1,12 +1,14 @@
 //! APIs of transactions.
 
+use std::collections::HashSet;
+
 use super::rights::{
     ABORT_TRANSACTION, ADD_AS_BROKER, ADD_GROUP, ADD_OFFSETS_TO_TRANSACTION, ADD_TO_TRANSACTION,
     ADD_TOPIC, COMMIT_GROUP_IN_TRANSACTION, COMMIT_IN_TRANSACTION, COMMIT_OFFSET_IN_TRANSACTION,
     DESCRIBE_TRANSACTION, DESCRIBE_TRANSACTION_TOPIC, END_TRANSACTION, INIT_IDEMPOTENT,
-    INIT_TRANSACTION, INIT_TWO_PHASES, LIST_TRANSACTION, PRODUCE, Right, WRITE_MARKERS,
+    INIT_TRANSACTION, INIT_TWO_PHASES, LIST_TRANSACTION, PRODUCE, WRITE_MARKERS,
 };
-use super::{Access, Checked, Guarded, take_refused};
+use super::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
 use crate::wire::add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
@@ -69,8 +71,8 @@ impl Guarded for AddPartitionsToTxnRequest {
         if !access.allows(ADD_TO_TRANSACTION, &self.v3_and_below_transactional_id) {
             return respond(&|_, _| ADD_TO_TRANSACTION.error());
         }
-        let refused: Vec<&AddPartitionsToTxnTopic> =
-            topics.iter().filter(|topic| !access.allows(ADD_TOPIC, &topic.name)).collect();
+        let names = topics.iter().map(|topic| &*topic.name);
+        let refused: HashSet<&str> = names.filter(|name| !access.allows(ADD_TOPIC, name)).collect();
         if refused.is_empty() {
             self.v3_and_below_topics = topics;
             return Checked::Allowed;
@@ -80,7 +82,7 @@ impl Guarded for AddPartitionsToTxnRequest {
             let partitions =
                 access.image.topic(&topic.name).map_or(0, |topic| topic.partitions.len());
             let exists = usize::try_from(index).is_ok_and(|index| index < partitions);
-            match refused.iter().any(|refused| refused.name == topic.name) {
+            match refused.contains(&*topic.name) {
                 true => ADD_TOPIC.error(),
                 false if exists => ErrorCode::OperationNotAttempted,
                 false => ErrorCode::UnknownTopicOrPartition,
@@ -131,11 +133,11 @@ impl Guarded for EndTxnRequest {
 
 impl Guarded for TxnOffsetCommitRequest {
     fn authorize(&mut self, access: &Access) -> Checked<TxnOffsetCommitResponse> {
-        let refusal = |topic: TxnOffsetCommitRequestTopic, right: Right| {
+        let refusal = |(topic, error_code): (TxnOffsetCommitRequestTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| TxnOffsetCommitResponsePartition {
                     partition_index: partition.partition_index,
-                    error_code: right.error().to_wire(),
+                    error_code,
                     ..Default::default()
                 });
             TxnOffsetCommitResponseTopic {
@@ -154,24 +156,18 @@ impl Guarded for TxnOffsetCommitRequest {
         };
         if let Some(right) = whole {
             let topics = std::mem::take(&mut self.topics).into_iter();
-            let topics = topics.map(|topic| refusal(topic, right)).collect();
+            let topics = topics.map(|topic| refusal((topic, right.error().to_wire()))).collect();
             return Checked::Refused(TxnOffsetCommitResponse { topics, ..Default::default() });
         }
         let refused = take_refused(&mut self.topics, |topic| {
-            let name = if access.version >= 6 {
-                access.topic_name(topic.topic_id)
-            } else {
-                Some(&*topic.name)
-            };
-            name.is_none_or(|name| access.allows(COMMIT_OFFSET_IN_TRANSACTION, name))
+            let by_id = access.version >= 6;
+            access.check_topic(COMMIT_OFFSET_IN_TRANSACTION, by_id, &topic.name, topic.topic_id)
         });
         if refused.is_empty() {
             return Checked::Allowed;
         }
         Checked::partly(move |response: &mut TxnOffsetCommitResponse| {
-            let refused =
-                refused.into_iter().map(|topic| refusal(topic, COMMIT_OFFSET_IN_TRANSACTION));
-            response.topics.extend(refused);
+            response.topics.extend(refused.into_iter().map(refusal));
         })
     }
 }
@@ -206,13 +202,17 @@ impl Guarded for WriteTxnMarkersRequest {
 }
 
 impl Guarded for DescribeTransactionsRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.transactional_ids)
+    }
+
     fn authorize(&mut self, access: &Access) -> Checked<DescribeTransactionsResponse> {
         let refused =
-            take_refused(&mut self.transactional_ids, |id| access.allows(DESCRIBE_TRANSACTION, id));
+            take_refused(&mut self.transactional_ids, |id| access.check(DESCRIBE_TRANSACTION, id));
         let access = access.clone();
-        let refusal = |transactional_id| TransactionState {
+        let refusal = |(transactional_id, error_code)| TransactionState {
             transactional_id,
-            error_code: DESCRIBE_TRANSACTION.error().to_wire(),
+            error_code,
             ..Default::default()
         };
         Checked::partly(move |response: &mut DescribeTransactionsResponse| {

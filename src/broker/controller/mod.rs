@@ -19,7 +19,6 @@ mod quorum_api;
 mod quorum_place;
 mod served;
 mod unregister_broker;
-mod unregister_controller;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -44,7 +43,7 @@ use super::dispatch::Call;
 use super::endpoints;
 use super::reply::Reply;
 use crate::base::ErrorCode;
-use crate::config::BrokerConfig;
+use crate::config::{BrokerConfig, Listener};
 use crate::meta::records::nodes::BrokerEndpoint;
 use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, Sessions};
 use crate::net::ListenerName;
@@ -64,6 +63,8 @@ pub struct Controller {
     pub cluster_id: String,
     /// The address for other nodes.
     endpoint: BrokerEndpoint,
+    /// `controller.listener.names`.
+    listeners: Vec<String>,
     session_ms: i64,
     /// The sessions of the brokers, which belong to an epoch of the quorum.
     sessions: Mutex<(i32, Sessions)>,
@@ -89,6 +90,7 @@ impl Controller {
             store,
             cluster_id,
             endpoint,
+            listeners: config.controller_listeners.clone(),
             session_ms: config.broker_session_ms,
             sessions: Mutex::new((0, sessions)),
             lifelines: Mutex::default(),
@@ -116,7 +118,7 @@ impl Controller {
 
     /// Whether a listener is for controllers and brokers of the cluster.
     pub fn has_accepted(&self, listener: &ListenerName) -> bool {
-        listener.is(&self.endpoint.name)
+        self.listeners.iter().any(|name| listener.is(name))
     }
 
     /// Whether this node decides for the cluster.
@@ -152,18 +154,23 @@ pub fn endpoint(config: &BrokerConfig, bound: SocketAddr) -> Option<BrokerEndpoi
     let listener = config.controller_sockets.first()?;
     let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
     let at = advertised.unwrap_or(listener);
-    let as_voter = config.quorum.voters.iter().filter(|(id, ..)| *id == config.node_id);
-    let for_clients = config.advertised_listeners.iter().map(|at| &at.host);
-    let mut hosts =
-        [&at.host].into_iter().chain(as_voter.map(|(_, host, _)| host)).chain(for_clients);
-    // Without an address to advertise, only nodes on this machine find the controller.
-    let host = hosts.find(|host| !endpoints::is_unspecified(host)).map_or("localhost", |host| host);
     Some(BrokerEndpoint {
         name: listener.name.as_str().into(),
-        host: host.into(),
+        host: advertised_host(config, listener).into(),
         port: if at.port == 0 { bound.port() } else { at.port },
         ..Default::default()
     })
+}
+
+/// The host under which other nodes know a listener for controllers.
+pub fn advertised_host<'a>(config: &'a BrokerConfig, listener: &'a Listener) -> &'a str {
+    let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
+    let as_voter = config.quorum.voters.iter().filter(|(id, ..)| *id == config.node_id);
+    let for_clients = config.advertised_listeners.iter().map(|at| &at.host);
+    let own = [&advertised.unwrap_or(listener).host].into_iter();
+    let mut hosts = own.chain(as_voter.map(|(_, host, _)| host)).chain(for_clients);
+    // Without an address to advertise, only nodes on this machine find the controller.
+    hosts.find(|host| !endpoints::is_unspecified(host)).map_or("localhost", |host| host)
 }
 
 /// Serves a request that is a command. `respond` makes the response.

@@ -19,14 +19,15 @@ serve! { CONTROLLER_SERVED, controller;
     broker_heartbeat::BrokerHeartbeatRequest, 0..=2;
     controller_registration::ControllerRegistrationRequest, 0..=0;
     unregister_broker::UnregisterBrokerRequest, 0..=0;
-    unregister_controller::UnregisterControllerRequest, 0..=0;
     allocate_producer_ids::AllocateProducerIdsRequest, 0..=0;
     assign_replicas_to_dirs::AssignReplicasToDirsRequest, 0..=0;
 }
 
 /// The APIs that controllers serve as brokers do.
-const SHARED: [i16; 23] =
-    [17, 18, 19, 20, 29, 30, 31, 32, 33, 36, 37, 38, 39, 40, 41, 43, 44, 45, 46, 49, 51, 55, 57];
+const SHARED: [i16; 25] = [
+    17, 18, 19, 20, 29, 30, 31, 32, 33, 36, 37, 38, 39, 40, 41, 43, 44, 45, 46, 49, 50, 51, 55, 57,
+    94,
+];
 
 /// Every API of a controllers' listener.
 pub fn controller_served() -> impl Iterator<Item = &'static Served> {

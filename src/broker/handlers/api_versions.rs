@@ -13,9 +13,9 @@ use crate::broker::controller::controller_served;
 use crate::broker::dispatch::{Call, Dispatched, SERVED, Served};
 use crate::broker::node::Node;
 use crate::broker::reply::{Reply, frame};
-use crate::meta::FEATURES;
+use crate::meta::BROKER_FEATURES;
 use crate::net::ListenerName;
-use crate::raft::{KRAFT_VERSION, KRAFT_VERSIONS};
+use crate::raft::KRAFT_VERSION;
 use crate::wire::api_versions::{
     ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
@@ -44,8 +44,12 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
     tracing::debug!(peer = %call.origin.peer, client_id = ?call.client_id, name = &*request.client_software_name,
         version = &*request.client_software_version, "client");
     let image = call.node.image();
-    let finalized_features = FEATURES.iter().filter_map(|(name, ..)| {
-        let level = *image.features().get(*name)?;
+    let status = call.node.store.status();
+    let finalized_features = BROKER_FEATURES.iter().filter_map(|(name, ..)| {
+        let level = match *name {
+            KRAFT_VERSION => Some(status.kraft_version).filter(|level| *level > 0)?,
+            name => *image.features().get(name)?,
+        };
         Some(FinalizedFeatureKey {
             name: ByteString::from_static(name),
             max_version_level: level,
@@ -54,24 +58,20 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
         })
     });
     // Older versions cannot express that a feature may have no level (KIP-1022).
-    let supported = FEATURES.iter().filter(|(_, lowest, _)| call.version >= 4 || *lowest > 0);
+    let supported =
+        BROKER_FEATURES.iter().filter(|(_, lowest, _)| call.version >= 4 || *lowest > 0);
     let feature = |name: &'static str, min_version: i16, max_version: i16| SupportedFeatureKey {
         name: ByteString::from_static(name),
         min_version,
         max_version,
         ..Default::default()
     };
-    let mut supported_features: Vec<SupportedFeatureKey> =
+    let supported_features: Vec<SupportedFeatureKey> =
         supported.map(|(name, lowest, highest)| feature(name, *lowest, *highest)).collect();
-    if call.node.has_controller_at(&call.origin.listener) && call.version >= 4 {
-        // The leader of the quorum asks a new voter for it.
-        let (lowest, highest) = KRAFT_VERSIONS;
-        supported_features.push(feature(KRAFT_VERSION, lowest, highest));
-    }
     Reply::ready(ApiVersionsResponse {
         api_keys: api_keys(&call.node, &call.origin.listener),
         supported_features,
-        finalized_features_epoch: call.node.store.status().high_watermark,
+        finalized_features_epoch: status.high_watermark,
         finalized_features: finalized_features.collect(),
         ..Default::default()
     })

@@ -3,7 +3,10 @@
 
 use super::common::acl_filter::check_enabled;
 use super::common::api_error::{ApiError, error_fields};
-use crate::auth::{Acl, CLUSTER_NAME, Operation, PatternType, Permission, Principal, ResourceType};
+use crate::auth::{
+    Acl, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternType, Permission, Principal,
+    ResourceType,
+};
 use crate::base::{ErrorCode, TopicId};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
@@ -12,13 +15,23 @@ use crate::wire::create_acls::{
     AclCreation, AclCreationResult, CreateAclsRequest, CreateAclsResponse,
 };
 
+/// The first metadata.version with ranges of addresses (4.4-IV1).
+const RANGES_SINCE: i16 = 32;
+
 pub fn handle(call: Call<CreateAclsRequest>) -> Reply<CreateAclsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
         let enabled = check_enabled(&node);
-        let parsed =
-            request.creations.into_iter().map(|acl| enabled.clone().and_then(|()| parse(acl)));
-        let mut parsed: Vec<Result<Acl, ApiError>> = parsed.collect();
+        let has_ranges = node.image().metadata_version() >= RANGES_SINCE;
+        let parse = |acl| enabled.clone().and_then(|()| parse(acl, has_ranges));
+        let mut parsed: Vec<Result<Acl, ApiError>> =
+            request.creations.into_iter().map(parse).collect();
+        if let Some((acl, cause)) =
+            parsed.iter().flatten().find_map(|acl| Some((acl, mismatch(acl)?)))
+            && let Some(suppressed) = node.log_limiter.allow()
+        {
+            tracing::warn!(acl = acl.to_string(), cause, suppressed, "an ACL has no effect");
+        }
         let valid = parsed.iter().flatten().map(|acl| (acl.clone(), TopicId(node.os.random_id())));
         let valid: Vec<(Acl, TopicId)> = valid.collect();
         if !valid.is_empty()
@@ -36,7 +49,13 @@ pub fn handle(call: Call<CreateAclsRequest>) -> Reply<CreateAclsResponse> {
     })
 }
 
-fn parse(acl: AclCreation) -> Result<Acl, ApiError> {
+/// Kafka stores ACLs that match no client, and tools copy them between clusters.
+fn mismatch(acl: &Acl) -> Option<String> {
+    let of_host = || AclHost::parse(&acl.host).err().map(|cause| cause.to_string());
+    acl.principal.mismatch().or_else(of_host)
+}
+
+fn parse(acl: AclCreation, has_ranges: bool) -> Result<Acl, ApiError> {
     let invalid = |message: String| ApiError::new(ErrorCode::InvalidRequest, message);
     let unknown = |what: &str, code: i8| invalid(format!("an ACL cannot have the {what} {code}"));
     let resource = ResourceType::from_wire(acl.resource_type)
@@ -46,6 +65,14 @@ fn parse(acl: AclCreation) -> Result<Acl, ApiError> {
     }
     if acl.resource_name.is_empty() {
         return Err(invalid("the resource has no name".into()));
+    }
+    match AclHost::parse(&acl.host) {
+        Ok(AclHost::Range(_)) if !has_ranges => {
+            let message = format!("a range of addresses needs metadata.version {RANGES_SINCE}");
+            return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
+        }
+        Ok(_) | Err(InvalidHost::Name) => {}
+        Err(cause) => return Err(invalid(cause.to_string())),
     }
     Ok(Acl {
         resource,

@@ -48,12 +48,16 @@ pub fn handle(call: Call<CreateTopicsRequest>) -> Reply<CreateTopicsResponse> {
                         ErrorCode::InvalidRequest,
                         "the request names this topic twice",
                     )),
+                    false if before.topic(&topic.name).is_some() => {
+                        let message = format!("topic '{}' already exists", topic.name);
+                        total
+                            .clone()
+                            .and(Err(ApiError::new(ErrorCode::TopicAlreadyExists, message)))
+                    }
                     false => total.clone().and_then(|()| topic_spec(&node, &defaults, topic)),
                 };
                 let spec = spec.and_then(|spec| {
-                    if before.topic(&spec.name).is_none() {
-                        quota.charge(partition_count(&spec))?;
-                    }
+                    quota.charge(partition_count(&spec))?;
                     Ok(spec)
                 });
                 let id = match request.validate_only {

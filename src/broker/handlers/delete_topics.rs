@@ -3,6 +3,7 @@
 //! unknown id is error 100. A client beyond its `controller_mutation_rate` gets error 89 for a topic;
 //! before v5, it pauses afterwards.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::common::api_error::{ApiError, duplicates, error_fields};
@@ -11,7 +12,7 @@ use crate::base::{ErrorCode, TopicId};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
-use crate::meta::{Command, Refused, Topic};
+use crate::meta::{Command, Image, Refused, Topic};
 use crate::wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,
 };
@@ -19,25 +20,32 @@ use crate::wire::delete_topics::{
 /// The first version whose client knows THROTTLING_QUOTA_EXCEEDED.
 const STRICT_FROM: i16 = 5;
 
+/// Takes the topics out of a request of any version.
+pub fn take_topics(request: &mut DeleteTopicsRequest) -> Vec<DeleteTopicState> {
+    let by_name = |name| DeleteTopicState { name: Some(name), ..Default::default() };
+    request.topic_names.drain(..).map(by_name).chain(request.topics.drain(..)).collect()
+}
+
 pub fn handle(call: Call<DeleteTopicsRequest>) -> Reply<DeleteTopicsResponse> {
-    let Call { node, version, request, quota, .. } = call;
+    let Call { node, version, mut request, quota, .. } = call;
     let quota = MutationQuota::new(quota, version, STRICT_FROM);
     Reply::later(async move {
-        let wanted: Vec<DeleteTopicState> = if version >= 6 {
-            request.topics
-        } else {
-            let by_name = |name| DeleteTopicState { name: Some(name), ..Default::default() };
-            request.topic_names.into_iter().map(by_name).collect()
+        let mut wanted = take_topics(&mut request);
+        let key = |topic: &DeleteTopicState| (topic.name.clone(), topic.topic_id);
+        let (repeated, mut seen) = (duplicates(wanted.iter().map(key)), HashSet::new());
+        wanted.retain(|topic| seen.insert(key(topic)));
+        let image = node.image();
+        let find = |topic: &DeleteTopicState| match node.config.delete_topics {
+            true if repeated.contains(&key(topic)) => Err(named_twice()),
+            true => find(&image, topic),
+            false => Err(disabled(version)),
         };
-        let found: Vec<_> = wanted.iter().map(|state| find(&node, version, state)).collect();
+        let found: Vec<_> = wanted.iter().map(find).collect();
         let duplicates = duplicates(found.iter().flatten().map(|topic| topic.id));
         let checked: Vec<Result<Arc<Topic>, ApiError>> = found
             .into_iter()
             .map(|topic| match topic {
-                Ok(topic) if duplicates.contains(&topic.id) => Err(ApiError::new(
-                    ErrorCode::InvalidRequest,
-                    "the request names this topic twice",
-                )),
+                Ok(topic) if duplicates.contains(&topic.id) => Err(named_twice()),
                 found => found.and_then(|topic| {
                     quota.charge(topic.partitions.len())?;
                     Ok(topic)
@@ -74,19 +82,21 @@ async fn delete(
     Ok(outcomes)
 }
 
-fn find(node: &Node, version: i16, state: &DeleteTopicState) -> Result<Arc<Topic>, ApiError> {
-    if !node.config.delete_topics {
-        let code =
-            if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
-        return Err(ApiError::new(code, "topics cannot be deleted: delete.topic.enable is false"));
-    }
-    let image = node.image();
+fn named_twice() -> ApiError {
+    ApiError::new(ErrorCode::InvalidRequest, "the request names this topic twice")
+}
+
+fn disabled(version: i16) -> ApiError {
+    let code =
+        if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
+    ApiError::new(code, "topics cannot be deleted: delete.topic.enable is false")
+}
+
+fn find(image: &Image, state: &DeleteTopicState) -> Result<Arc<Topic>, ApiError> {
     let (topic, unknown) = match &state.name {
-        Some(_) if !state.topic_id.is_zero() => {
-            return Err(ApiError::new(
-                ErrorCode::InvalidRequest,
-                "name a topic by name or by id, not both",
-            ));
+        name if name.is_some() != state.topic_id.is_zero() => {
+            let message = "name a topic either by name or by id";
+            return Err(ApiError::new(ErrorCode::InvalidRequest, message));
         }
         Some(name) => (image.topic(name), ErrorCode::UnknownTopicOrPartition),
         None => (image.topic_by_id(state.topic_id), ErrorCode::UnknownTopicId),

@@ -14,6 +14,10 @@ use crate::wire::describe_client_quotas::{
     EntryData, ValueData,
 };
 
+/// Kafka's order of an entity's values. Some programs compare whole responses.
+const KEY_ORDER: [&str; 4] =
+    ["consumer_byte_rate", "request_percentage", "producer_byte_rate", "controller_mutation_rate"];
+
 /// The part of a filter for one entity type.
 enum Match {
     /// This name, or the default.
@@ -86,7 +90,7 @@ fn find(image: &Image, filter: &[(EntityType, Match)], strict: bool) -> Vec<Entr
             ..Default::default()
         };
         let mut entity: Vec<EntityData> = record.entity.iter().map(part).collect();
-        entity.sort_by(|a, b| b.entity_type.cmp(&a.entity_type));
+        entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type));
         let value =
             ValueData { key: record.key.clone(), value: record.value, ..Default::default() };
         match entries.last_mut().filter(|last| last.entity == entity) {
@@ -94,5 +98,7 @@ fn find(image: &Image, filter: &[(EntityType, Match)], strict: bool) -> Vec<Entr
             None => entries.push(EntryData { entity, values: vec![value], ..Default::default() }),
         }
     }
+    let rank = |value: &ValueData| KEY_ORDER.iter().position(|key| **key == *value.key);
+    entries.iter_mut().for_each(|entry| entry.values.sort_by_key(rank));
     entries
 }

@@ -1,5 +1,5 @@
 //! DescribeProducers (key 61), v0. The active producers of a partition, with their last sequence
-//! numbers (KIP-664).
+//! numbers (KIP-664). Followers answer too.
 
 use super::common::partition_lookup;
 use crate::base::ErrorCode;
@@ -17,7 +17,7 @@ pub fn handle(call: Call<DescribeProducersRequest>) -> Reply<DescribeProducersRe
         let logs = node.partitions.topic(&topic.name);
         let one = |index: &i32| {
             let unknown = ErrorCode::UnknownTopicOrPartition;
-            match partition_lookup::find_led(logs.as_ref(), *index, unknown, -1) {
+            match partition_lookup::find(logs.as_ref(), *index, unknown) {
                 Ok(partition) => describe(*index, &partition),
                 Err(code) => PartitionResponse {
                     partition_index: *index,

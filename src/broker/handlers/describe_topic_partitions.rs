@@ -74,6 +74,7 @@ fn unknown(name: ByteString) -> DescribeTopicPartitionsResponseTopic {
     DescribeTopicPartitionsResponseTopic {
         error_code: code.to_wire(),
         name: Some(name),
+        topic_authorized_operations: TOPIC_OPERATIONS,
         ..Default::default()
     }
 }
@@ -91,8 +92,10 @@ fn describe(
             leader_epoch: partition.leader_epoch,
             replica_nodes: partition.replicas.clone(),
             isr_nodes: partition.isr.clone(),
-            eligible_leader_replicas: Some(Vec::new()),
-            last_known_elr: Some(Vec::new()),
+            eligible_leader_replicas: Some(
+                partition.eligible_leader_replicas.clone().unwrap_or_default(),
+            ),
+            last_known_elr: Some(partition.last_known_elr.clone().unwrap_or_default()),
             offline_replicas: offline(partition),
             ..Default::default()
         });

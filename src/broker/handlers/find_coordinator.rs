@@ -22,6 +22,10 @@ const TRANSACTION: i8 = 1;
 
 pub fn handle(call: Call<FindCoordinatorRequest>) -> Reply<FindCoordinatorResponse> {
     let Call { node, origin, version, request, .. } = call;
+    // A client without rights leaves no keys, and must not create the topic.
+    if version >= 4 && request.coordinator_keys.is_empty() {
+        return Reply::ready(FindCoordinatorResponse::default());
+    }
     Reply::later(async move {
         let topic = create_topic(&node, request.key_type).await;
         let image = node.image();

@@ -17,8 +17,11 @@ use crate::wire::join_group::{JoinGroupRequest, JoinGroupResponse, JoinGroupResp
 pub fn handle(call: Call<JoinGroupRequest>) -> Reply<JoinGroupResponse> {
     let Call { node, version, origin, client_id, request, .. } = call;
     let member_id = request.member_id.clone();
-    let failed =
-        |code| Reply::ready(respond(version, JoinGroupReply::failed(code, member_id.clone())));
+    let failed = |code| {
+        let member_id =
+            if code == ErrorCode::NotCoordinator { ByteString::new() } else { member_id.clone() };
+        Reply::ready(respond(version, JoinGroupReply::failed(code, member_id)))
+    };
     if request.group_id.is_empty() {
         return failed(ErrorCode::InvalidGroupId);
     }
@@ -59,6 +62,8 @@ pub fn handle(call: Call<JoinGroupRequest>) -> Reply<JoinGroupResponse> {
 pub(super) fn new_member_id(node: &Node, name: &str) -> ByteString {
     let hex: String = node.os.random_id().iter().map(|byte| format!("{byte:02x}")).collect();
     let parts = [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]];
+    // The id must fit into a string of the protocol.
+    let name = &name[..name.floor_char_boundary(1000)];
     format!("{name}-{}", parts.join("-")).into()
 }
 

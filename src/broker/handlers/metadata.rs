@@ -6,11 +6,12 @@
 //! - v12: topics by id
 //! - v13: a top-level error
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use bytestring::ByteString;
 
+use super::common::mutation_quota::MutationQuota;
 use crate::base::{ErrorCode, TopicName, with_causes};
 use crate::broker::dispatch::Call;
 use crate::broker::endpoints::endpoint;
@@ -33,6 +34,9 @@ pub const TOPIC_OPERATIONS: i32 = 0b1101_1111_1000;
 /// CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE.
 pub const CLUSTER_OPERATIONS: i32 = 0b1_1111_1010_0000;
 
+/// The most topics that one request creates.
+const MAX_CREATED: usize = 1000;
+
 /// The options of a request, apart from its topics.
 struct ResponseOptions {
     version: i16,
@@ -41,11 +45,11 @@ struct ResponseOptions {
 }
 
 pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
-    let Call { node, origin, version, mut request, .. } = call;
+    let Call { node, origin, version, mut request, quota, checked_image, .. } = call;
     if version == 0 && request.topics.as_ref().is_some_and(Vec::is_empty) {
         request.topics = None;
     }
-    if let Some(refused) = refused(version, &request) {
+    if let Some(refused) = refuse_malformed(version, &request) {
         return Reply::ready(refused);
     }
     if let Some(topics) = request.topics.as_mut().filter(|topics| topics.len() > 1) {
@@ -54,13 +58,21 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
     }
     let operations = request.include_topic_authorized_operations;
     let options = ResponseOptions { version, listener: origin.listener, operations };
-    let topics_to_create = topics_to_create(&node, version, &request);
+    // The client has the right to create only the topics that were missing at the check.
+    let image = checked_image.unwrap_or_else(|| node.image());
+    let topics_to_create = topics_to_create(&node, &image, version, &request);
     if topics_to_create.is_empty() {
-        return Reply::ready(respond(&node, &options, &request, &[]));
+        return Reply::ready(respond(&node, &options, &request, &HashMap::new()));
     }
     Reply::later(async move {
-        let mut failures = Vec::new();
-        for name in topics_to_create {
+        let quota = MutationQuota::new(quota, version, 0);
+        let partitions = usize::try_from(node.config.num_partitions).unwrap_or(1);
+        let mut failures = HashMap::new();
+        // The client asks again for the topics that are still unknown.
+        for name in topics_to_create.into_iter().take(MAX_CREATED) {
+            if quota.charge(partitions).is_err() {
+                break;
+            }
             match node.create_topic(node.auto_created_topic(&name)).await {
                 Ok(_) => {}
                 Err(SubmitError::Refused(refused))
@@ -69,8 +81,11 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
                     node.apply_metadata().await;
                 }
                 Err(error) => {
-                    tracing::warn!(topic = &*name, error = %with_causes(&error), "cannot create a topic automatically");
-                    failures.push((name, code_of(&error)));
+                    if let Some(suppressed) = node.log_limiter.allow() {
+                        let error = with_causes(&error);
+                        tracing::warn!(topic = &*name, %error, suppressed, "cannot create a topic automatically");
+                    }
+                    failures.insert(name, error.code());
                 }
             }
         }
@@ -79,7 +94,7 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
 }
 
 /// The response to a request that names a topic in a way that its version does not have.
-fn refused(version: i16, request: &MetadataRequest) -> Option<MetadataResponse> {
+pub fn refuse_malformed(version: i16, request: &MetadataRequest) -> Option<MetadataResponse> {
     let is_bad = |topic: &MetadataRequestTopic| match version {
         ..=11 => topic.name.is_none() || !topic.topic_id.is_zero(),
         _ => topic.name.is_none() && topic.topic_id.is_zero(),
@@ -95,22 +110,19 @@ fn refused(version: i16, request: &MetadataRequest) -> Option<MetadataResponse> 
     Some(MetadataResponse { topics, ..Default::default() })
 }
 
-fn code_of(error: &SubmitError) -> ErrorCode {
-    match error {
-        SubmitError::Refused(refused) => refused.code,
-        SubmitError::Failed(_) => ErrorCode::KafkaStorageError,
-        SubmitError::Stopped => ErrorCode::BrokerNotAvailable,
-    }
-}
-
 /// The unknown topics that may be created.
-fn topics_to_create(node: &Node, version: i16, request: &MetadataRequest) -> Vec<ByteString> {
+fn topics_to_create(
+    node: &Node,
+    image: &Image,
+    version: i16,
+    request: &MetadataRequest,
+) -> Vec<ByteString> {
     if !node.config.auto_create_topics || (version >= 4 && !request.allow_auto_topic_creation) {
         return Vec::new();
     }
-    let image = node.image();
-    let wanted = request.topics.iter().flatten().filter_map(|topic| topic.name.clone());
-    wanted
+    let by_name = request.topics.iter().flatten().filter(|topic| topic.topic_id.is_zero());
+    by_name
+        .filter_map(|topic| topic.name.clone())
         .filter(|name| TopicName::new(name).is_ok_and(|name| !name.is_internal()))
         .filter(|name| image.topic(name).is_none())
         .collect()
@@ -120,7 +132,7 @@ fn respond(
     node: &Arc<Node>,
     options: &ResponseOptions,
     request: &MetadataRequest,
-    failures: &[(ByteString, ErrorCode)],
+    failures: &HashMap<ByteString, ErrorCode>,
 ) -> MetadataResponse {
     let image = node.image();
     let brokers = brokers(&image, &options.listener, node.config.node_id);
@@ -171,7 +183,7 @@ fn brokers(image: &Image, listener: &ListenerName, own_id: i32) -> Vec<MetadataR
 fn requested_topic(
     image: &Image,
     wanted: &MetadataRequestTopic,
-    failures: &[(ByteString, ErrorCode)],
+    failures: &HashMap<ByteString, ErrorCode>,
     describe: impl Fn(&Arc<Topic>) -> MetadataResponseTopic,
 ) -> MetadataResponseTopic {
     if !wanted.topic_id.is_zero() {
@@ -186,7 +198,7 @@ fn requested_topic(
         };
     }
     let name = wanted.name.clone().unwrap_or_default();
-    let failure = failures.iter().find(|(failed, _)| *failed == name).map(|(_, code)| *code);
+    let failure = failures.get(&name).copied();
     let code = match (TopicName::new(&name), image.topic(&name)) {
         (_, Some(topic)) => return describe(topic),
         (Err(_), None) => ErrorCode::InvalidTopicException,
@@ -202,15 +214,34 @@ fn describe(
     reachable: &[i32],
 ) -> MetadataResponseTopic {
     let offline = offline_replicas(node, topic);
+    let without_leader = |partition: &PartitionRecord| {
+        let runs = node.image().broker(partition.leader).is_some_and(|broker| !broker.fenced);
+        match runs && options.version >= 6 {
+            true => ErrorCode::ListenerNotFound,
+            false => ErrorCode::LeaderNotAvailable,
+        }
+    };
     let partitions = topic.partitions.iter().map(|partition| {
         let has_leader = reachable.contains(&partition.leader);
+        // Version 0 lists only the replicas that run, and marks the gaps.
+        let listed = |ids: &[i32]| {
+            ids.iter().copied().filter(|id| options.version > 0 || reachable.contains(id)).collect()
+        };
+        let replica_nodes: Vec<i32> = listed(&partition.replicas);
+        let code = match has_leader {
+            true if replica_nodes.len() < partition.replicas.len() => {
+                ErrorCode::ReplicaNotAvailable
+            }
+            true => ErrorCode::None,
+            false => without_leader(partition),
+        };
         MetadataResponsePartition {
-            error_code: if has_leader { 0 } else { without_leader(options.version).to_wire() },
+            error_code: code.to_wire(),
             partition_index: partition.partition_id,
             leader_id: if has_leader { partition.leader } else { -1 },
             leader_epoch: partition.leader_epoch,
-            replica_nodes: partition.replicas.clone(),
-            isr_nodes: partition.isr.clone(),
+            replica_nodes,
+            isr_nodes: listed(&partition.isr),
             offline_replicas: offline(partition),
             ..Default::default()
         }
@@ -223,11 +254,6 @@ fn describe(
         topic_authorized_operations: if options.operations { TOPIC_OPERATIONS } else { i32::MIN },
         ..Default::default()
     }
-}
-
-/// The error code of a partition whose leader clients of this listener cannot reach.
-fn without_leader(version: i16) -> ErrorCode {
-    if version >= 6 { ErrorCode::ListenerNotFound } else { ErrorCode::LeaderNotAvailable }
 }
 
 /// Returns a function that lists the offline replicas of a partition.

@@ -58,5 +58,6 @@ pub mod sasl_authenticate;
 pub mod sasl_handshake;
 pub mod sync_group;
 pub mod txn_offset_commit;
+pub mod unregister_controller;
 pub mod update_features;
 pub mod write_txn_markers;

@@ -105,6 +105,8 @@ fn fetch_group(
     let OffsetFetchRequestGroup { group_id, topics, member_id, member_epoch, .. } = group;
     let committed = node.groups.committed_offsets(&group_id, member_id.as_ref(), member_epoch);
     let topics = match (topics, &committed) {
+        // Only version 1 has no error for the whole group.
+        (Some(_), Err(_)) if options.version >= 2 => Vec::new(),
         (Some(topics), _) => {
             let committed = committed.as_ref().ok();
             let topics = topics.into_iter();

@@ -8,8 +8,11 @@ use crate::group::{SyncGroup, SyncGroupReply};
 use crate::wire::sync_group::{SyncGroupRequest, SyncGroupResponse};
 
 pub fn handle(call: Call<SyncGroupRequest>) -> Reply<SyncGroupResponse> {
-    let Call { node, request, .. } = call;
+    let Call { node, version, request, .. } = call;
     let failed = |code| Reply::ready(respond(SyncGroupReply::failed(code)));
+    if version >= 5 && (request.protocol_type.is_none() || request.protocol_name.is_none()) {
+        return failed(ErrorCode::InconsistentGroupProtocol);
+    }
     if request.group_id.is_empty() {
         return failed(ErrorCode::InvalidGroupId);
     }

@@ -1,6 +1,6 @@
 //! UpdateFeatures (key 57), v0 to v2. Changes the levels of features: all of them or none (KIP-584,
 //! KIP-1022). v0 only says whether a downgrade is allowed. v1: the kind of downgrade, and
-//! validation without a change. v2: one error for the request instead of one per feature.
+//! validation without a change. v2: no results for single features.
 
 use bytestring::ByteString;
 
@@ -9,7 +9,8 @@ use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
-use crate::meta::{Command, FeatureChange};
+use crate::meta::{Command, FeatureChange, Image, raises_kraft_version};
+use crate::raft::KRAFT_VERSION;
 use crate::wire::update_features::{
     FeatureUpdateKey, UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse,
 };
@@ -25,18 +26,11 @@ pub fn handle(call: Call<UpdateFeaturesRequest>) -> Reply<UpdateFeaturesResponse
             request.feature_updates.iter().map(|update| update.feature.clone()).collect();
         let outcome = update(&node, version, &request).await;
         let (error_code, error_message) = error_fields(&outcome);
-        let results = names.into_iter().map(|feature| UpdatableFeatureResult {
-            feature,
-            error_code,
-            error_message: error_message.clone(),
-            ..Default::default()
-        });
-        UpdateFeaturesResponse {
-            results: if version < 2 { results.collect() } else { Vec::new() },
-            error_code: if version < 2 { 0 } else { error_code },
-            error_message: error_message.filter(|_| version >= 2),
-            ..Default::default()
-        }
+        let succeeded = names.into_iter().filter(|_| version < 2 && outcome.is_ok());
+        let result =
+            |feature| UpdatableFeatureResult { feature, error_message: None, ..Default::default() };
+        let results = succeeded.map(result).collect();
+        UpdateFeaturesResponse { results, error_code, error_message, ..Default::default() }
     })
 }
 
@@ -49,20 +43,42 @@ async fn update(
         duplicates(request.feature_updates.iter().map(|update| update.feature.clone()));
     if let Some(name) = duplicates.iter().next() {
         let message = format!("the request names feature '{name}' twice");
-        return Err(ApiError::new(ErrorCode::InvalidRequest, message));
+        return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
     }
-    let changes: Vec<FeatureChange> = request
+    let mut changes: Vec<FeatureChange> = request
         .feature_updates
         .iter()
         .map(|update| change(version, update))
         .collect::<Result<_, _>>()?;
+    let of_quorum = changes.extract_if(.., |change| change.name == KRAFT_VERSION).last();
     let command =
         Command::UpdateFeatures { changes, min_isr: node.config.topic.min_insync_replicas };
-    if request.validate_only {
-        command.decide(&node.image())?;
-        return Ok(());
+    let mut image = Image::clone(&node.image());
+    for record in command.decide(&image)?.1 {
+        // The command has made the record for this image.
+        let _ = image.replay(&record);
     }
-    node.store.submit(command).await?;
+    let current = node.store.status().kraft_version;
+    let raises =
+        of_quorum.map_or(Ok(false), |it| raises_kraft_version(&image, current, it.level))?;
+    let quorum = match &node.controller {
+        Some(controller) => Some(&controller.store).filter(|_| raises),
+        None if raises => {
+            let message =
+                "kraft.version 1 needs a listener for controllers: see --controller-listen";
+            return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
+        }
+        None => None,
+    };
+    if let Some(quorum) = quorum {
+        quorum.raise_kraft_version(true).await?;
+    }
+    if !request.validate_only {
+        node.store.submit(command).await?;
+        if let Some(quorum) = quorum {
+            quorum.raise_kraft_version(false).await?;
+        }
+    }
     Ok(())
 }
 

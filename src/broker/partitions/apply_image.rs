@@ -220,9 +220,18 @@ impl Partitions {
         let config = Arc::new(self.config_of(&overrides(topic, image)));
         let known = self.topic_by_id(topic.id);
         let known = known.as_ref().map_or(&[][..], |known| &known.slots);
+        let is_tiered = self.is_tiered(topic, image);
         let slot = |at: usize| {
             let is_here = topic.partitions.get(at).is_none_or(|record| self.is_replica(record));
             match known.get(at) {
+                Some(Slot::Offline(_)) if is_tiered && is_here => known.get(at).cloned(),
+                before if is_tiered && is_here => {
+                    if let Some(Slot::Online(partition)) = before {
+                        self.retire(partition, now);
+                        partition.wake();
+                    }
+                    Some(self.refuse_tiered(topic, at))
+                }
                 Some(Slot::Remote) if is_here => None,
                 Some(Slot::Online(partition)) if !is_here => {
                     self.remove_replica(partition, now);

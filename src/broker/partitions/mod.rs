@@ -11,6 +11,7 @@ mod high_watermarks;
 mod lost_replica;
 mod recovery_totals;
 mod replication;
+mod tiered_topic;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;

@@ -40,7 +40,8 @@ impl MarkerWriter {
         let index = usize::try_from(partition).map_err(|_| unknown)?;
         let online = match logs.slots.get(index).ok_or(unknown)? {
             Slot::Online(online) if !online.is_damaged() => online,
-            _ => return Err(ErrorCode::KafkaStorageError),
+            Slot::Remote => return Err(unknown),
+            Slot::Online(_) | Slot::Offline(_) => return Err(ErrorCode::KafkaStorageError),
         };
         let has_group_offsets = topic == CoordinatorTopic::Offsets.name();
         if has_group_offsets && self.groups.is_loading_partition(partition) {

@@ -19,6 +19,7 @@ mod reassignments;
 #[cfg(test)]
 mod tests;
 mod text_enum;
+mod tokens;
 mod topic_defaults;
 mod topics;
 mod transactions;
@@ -39,6 +40,7 @@ pub use partitions::{ActiveProducer, ListedOffset, OffsetSpec, Reassignment};
 pub use quorum::{QuorumDescription, QuorumEndpoint, QuorumReplica};
 pub use quotas::ClientQuota;
 pub use reassignments::ReplicaMove;
+pub use tokens::DelegationToken;
 pub use topics::{CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing};
 pub use transactions::{
     FencedProducer, OpenTransaction, TransactionDescription, TransactionFilter, TransactionListing,

@@ -33,6 +33,13 @@ pub enum InternalTopic {
     Metadata,
 }
 
+/// Whether decoded metadata shows SCRAM keys, and the passwords in configs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Secrets {
+    Hidden,
+    Shown,
+}
+
 static GROUPS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| {
     let shown_only = retired_records::OF_GROUPS
         .into_iter()
@@ -81,16 +88,28 @@ impl InternalTopic {
             return undecodable(out, &[], None, key, Some("too short"));
         };
         let known = self.stored().iter().find(|stored| stored.kind == kind);
-        decoded(out, &[("type", kind.into())], known.map(|known| (known.key, 0, false)), &body);
+        decoded(
+            out,
+            &[("type", kind.into())],
+            known.map(|known| (known.key, 0, false)),
+            &body,
+            Secrets::Hidden,
+        );
     }
 
     /// Appends the value as JSON: `{"version":3,"name":"OffsetCommitValue","data":{…}}`, or for
     /// metadata `{"type":2,"version":0,"name":"TopicRecord","data":{…}}`. The key determines the
     /// type.
-    pub fn write_value(self, out: &mut Vec<u8>, key: Option<&Bytes>, value: Option<&Bytes>) {
+    pub fn write_value(
+        self,
+        out: &mut Vec<u8>,
+        key: Option<&Bytes>,
+        value: Option<&Bytes>,
+        secrets: Secrets,
+    ) {
         let Some(value) = value else { return out.extend_from_slice(b"null") };
         if self == InternalTopic::Metadata {
-            return metadata(out, value);
+            return metadata(out, value, secrets);
         }
         let Some((version, body)) = leading_number(value) else {
             return undecodable(out, &[], None, value, Some("too short"));
@@ -99,12 +118,12 @@ impl InternalTopic {
         let known = self.stored().iter().find(|stored| Some(stored.kind) == kind);
         let known = known.filter(|known| (0..=known.newest).contains(&version));
         let shape = known.map(|known| (known.value, version, version >= known.flexible_from));
-        decoded(out, &[("version", version.into())], shape, &body);
+        decoded(out, &[("version", version.into())], shape, &body, secrets);
     }
 }
 
 /// Decodes a metadata record: frame version, type and version, then the fields.
-fn metadata(out: &mut Vec<u8>, value: &Bytes) {
+fn metadata(out: &mut Vec<u8>, value: &Bytes, secrets: Secrets) {
     let mut input = Cursor::new(value.clone());
     let frame = input.uvarint().and_then(|frame| Ok((frame, input.uvarint()?, input.uvarint()?)));
     let Ok((frame, kind, version)) = frame else {
@@ -119,7 +138,7 @@ fn metadata(out: &mut Vec<u8>, value: &Bytes) {
         Some((*schema, version, true))
     });
     let leading = [("type", i64::from(kind)), ("version", i64::from(version))];
-    decoded(out, &leading, shape, input.rest());
+    decoded(out, &leading, shape, input.rest(), secrets);
 }
 
 /// Appends the `leading` fields, then `name` and `data`, or `hex` if the record cannot be decoded.
@@ -128,6 +147,7 @@ fn decoded(
     leading: &[(&str, i64)],
     shape: Option<(&'static Schema, i16, bool)>,
     body: &Bytes,
+    secrets: Secrets,
 ) {
     let Some((schema, version, flexible)) = shape else {
         return undecodable(out, leading, None, body, None);
@@ -135,7 +155,7 @@ fn decoded(
     let start = out.len();
     begin(out, leading, Some(schema.name));
     out.extend_from_slice(b",\"data\":");
-    match schema::write(out, schema, version, flexible, body.clone()) {
+    match schema::write(out, schema, version, flexible, body.clone(), secrets) {
         Ok(()) => out.push(b'}'),
         Err(unlike) => {
             out.truncate(start);

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use super::Secrets;
 use super::json;
 use crate::base::{Cursor, CursorError, TopicId};
 use crate::wire::{Field, Schema, Type};
@@ -35,6 +36,7 @@ pub enum SchemaMismatch {
 struct Encoding {
     version: i16,
     flexible: bool,
+    secrets: Secrets,
     depth: u8,
 }
 
@@ -49,9 +51,10 @@ pub fn write(
     version: i16,
     flexible: bool,
     body: Bytes,
+    secrets: Secrets,
 ) -> Result<(), SchemaMismatch> {
     let mut input = Cursor::new(body);
-    fields(out, schema, Encoding { version, flexible, depth: 0 }, &mut input)?;
+    fields(out, schema, Encoding { version, flexible, secrets, depth: 0 }, &mut input)?;
     match input.remaining() {
         0 => Ok(()),
         extra => Err(SchemaMismatch::Trailing(extra)),
@@ -70,11 +73,22 @@ fn fields(
     out.push(b'{');
     let mut first = true;
     let there = |field: &&Field| field.versions.contains(form.version);
+    let mut previous = 0..0;
     for field in schema.fields.iter().filter(there) {
         let tagged = field.tag.is_some_and(|(_, versions)| versions.contains(form.version));
         if !(tagged && form.flexible) {
             json::comma(out, &mut first);
+            let start = out.len();
             value(out, field, false, form, input)?;
+            if form.secrets == Secrets::Hidden
+                && is_secret(schema, field, &out[previous])
+                && !out.ends_with(b"null")
+            {
+                out.truncate(start);
+                json::name(out, field.name);
+                json::string(out, "(hidden)");
+            }
+            previous = start..out.len();
         }
     }
     if form.flexible {
@@ -82,6 +96,19 @@ fn fields(
     }
     out.push(b'}');
     Ok(())
+}
+
+/// `previous` is the JSON of the field before: for the value of a config, its name.
+fn is_secret(schema: &Schema, field: &Field, previous: &[u8]) -> bool {
+    const WORDS: [&str; 5] = ["password", "secret", "passphrase", "jaas", ".key\""];
+    match (schema.name, field.name) {
+        ("UserScramCredentialRecord", "salt" | "stored_key" | "server_key") => true,
+        ("ConfigRecord", "value") => {
+            let name = String::from_utf8_lossy(previous).to_lowercase();
+            WORDS.iter().any(|word| name.contains(word))
+        }
+        _ => false,
+    }
 }
 
 fn tags(

@@ -10,7 +10,7 @@ use crate::os::{Disk, Entry};
 
 /// Creates a folder and its parents, durably. A checkpoint in it shows that this was done before.
 pub(super) fn create_durably(disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
-    disk.create_dir_all(folder).map_err(StorageError::at("create", folder))?;
+    disk.create_private_dir(folder).map_err(StorageError::at("create", folder))?;
     let mark = folder.join(RECOVERY_POINT_CHECKPOINT);
     if disk.read(&mark).map_err(StorageError::at("read", &mark))?.is_some() {
         return Ok(());

@@ -11,6 +11,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use hyper::StatusCode;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -89,8 +90,9 @@ struct Token {
 #[derive(Deserialize)]
 struct TokenAnswer {
     access_token: String,
-    /// In seconds.
-    expires_in: Option<f64>,
+    /// In seconds: a number, or from some issuers a string.
+    #[serde(default)]
+    expires_in: serde_json::Value,
 }
 
 /// An error of the token endpoint.
@@ -191,7 +193,11 @@ impl OAuthTokens {
             self.failed(cause.to_string(), !matches!(cause, HttpError::Insecure(_)))
         })?;
         if !answer.status.is_success() {
-            let may_recover = answer.status.is_server_error();
+            let may_recover = answer.status.is_server_error()
+                || matches!(
+                    answer.status,
+                    StatusCode::TOO_MANY_REQUESTS | StatusCode::REQUEST_TIMEOUT
+                );
             let told =
                 serde_json::from_slice(&answer.body).map_or(String::new(), |it| self.told(it));
             return Err(self.failed(format!("status {}{told}", answer.status), may_recover));
@@ -199,7 +205,9 @@ impl OAuthTokens {
         let no_token = || self.failed("the answer has no access_token".to_owned(), false);
         let answer: TokenAnswer = serde_json::from_slice(&answer.body).map_err(|_| no_token())?;
         let text = token_of(answer.access_token.as_bytes()).ok_or_else(no_token)?;
-        let told = answer.expires_in.and_then(|s| Duration::try_from_secs_f64(s).ok());
+        let seconds =
+            answer.expires_in.as_f64().or_else(|| answer.expires_in.as_str()?.parse().ok());
+        let told = seconds.and_then(|s| Duration::try_from_secs_f64(s).ok());
         let lifetime = told.or_else(|| token_lifetime(text.expose())).unwrap_or(UNKNOWN_LIFETIME);
         let lifetime = lifetime.saturating_sub(ROUNDING);
         let after = |part: f64| asked_at.checked_add(lifetime.mul_f64(part)).unwrap_or(asked_at);

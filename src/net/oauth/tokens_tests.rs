@@ -160,3 +160,12 @@ async fn file_with_a_token_is_read_for_each_login() {
     std::fs::write(file.path(), "").unwrap();
     assert!(token(&tokens).await.unwrap_err().contains("it has no token"));
 }
+
+#[tokio::test]
+async fn busy_issuer_is_asked_again_and_may_quote_the_lifetime() {
+    let endpoint = Endpoint::start(http("429 Too Many Requests", "")).await;
+    let tokens = OAuthTokens::new(endpoint.settings());
+    assert!(tokens.token().await.is_err_and(|error| error.retriable()));
+    *endpoint.answer.lock() = http("200 OK", r#"{"access_token":"abc","expires_in":"599"}"#);
+    assert_eq!(token(&OAuthTokens::new(endpoint.settings())).await.as_deref(), Ok("abc"));
+}

@@ -1,5 +1,6 @@
 //! What a certificate says, for messages, checks and metrics.
 
+use rustls::CertificateError;
 use rustls::pki_types::CertificateDer;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
@@ -43,6 +44,39 @@ impl CertificateDetails {
     pub fn is_for(&self, host: &str) -> bool {
         self.names.iter().any(|name| matches_host(name, host))
     }
+}
+
+/// Says in an operator's words why rustls refuses a certificate.
+pub(super) fn describe_fault(fault: &CertificateError) -> String {
+    const FAULTS: [(&str, &str); 8] = [
+        (
+            "CaUsedAsEndEntity",
+            "it is marked as a CA: issue it with basicConstraints=CA:FALSE, or put it into the truststore itself",
+        ),
+        (
+            "UnsupportedCertVersion",
+            "it has version 1, and the CA that signed it is not in the truststore: add that CA, or issue it with extensions",
+        ),
+        (
+            "CriticalExtension",
+            "it has a critical extension that klog does not know, such as certificatePolicies: issue it without `critical` there",
+        ),
+        ("EndEntityUsedAsCa", "its issuer is not marked as a CA (basicConstraints=CA:TRUE)"),
+        (
+            "InvalidPurpose",
+            "its extendedKeyUsage lacks this use: clients need clientAuth, listeners serverAuth, and nodes both",
+        ),
+        (
+            "UnsupportedSignatureAlgorithm",
+            "its signature uses an algorithm that klog lacks, such as SHA-1 or the curve P-521",
+        ),
+        ("Expired", "it has expired, or a certificate in its chain has"),
+        ("BadSignature", "its signature is not that of the trusted CA with its issuer's name"),
+    ];
+    // rustls hides the errors of its verifier behind their names.
+    let name = format!("{fault:?}");
+    let known = FAULTS.iter().find(|(part, _)| name.contains(part));
+    known.map_or_else(|| fault.to_string(), |(_, words)| (*words).to_owned())
 }
 
 /// The alternative names, or the common names if there are none.

@@ -14,6 +14,7 @@ use rustls::{
 };
 
 use super::context::may_issue;
+use super::{TlsVersion, version_1};
 use crate::net::SecurityError;
 
 #[derive(Debug)]
@@ -68,14 +69,13 @@ impl ClientCertVerifier for ClientVerifier {
         if self.trusted.contains(end_entity) {
             let (_, details) = x509_parser::parse_x509_certificate(end_entity)
                 .map_err(|_| Error::from(CertificateError::BadEncoding))?;
-            let (validity, now) = (details.validity(), now.as_secs() as i64);
-            return if now > validity.not_after.timestamp() {
-                Err(CertificateError::Expired.into())
-            } else if now < validity.not_before.timestamp() {
-                Err(CertificateError::NotValidYet.into())
-            } else {
-                Ok(ClientCertVerified::assertion())
-            };
+            return version_1::check_time(&details, now).map(|()| ClientCertVerified::assertion());
+        }
+        let algorithms = &self.provider.signature_verification_algorithms;
+        if let Some(old) = version_1::parse(end_entity)
+            && version_1::has_trusted_issuer(&old, &self.trusted, algorithms)
+        {
+            return version_1::check_time(&old, now).map(|()| ClientCertVerified::assertion());
         }
         match &self.issuers {
             Some(issuers) => issuers.verify_client_cert(end_entity, intermediates, now),
@@ -90,7 +90,7 @@ impl ClientCertVerifier for ClientVerifier {
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        rustls::crypto::verify_tls12_signature(message, certificate, signature, algorithms)
+        version_1::verify_handshake(TlsVersion::V1_2, (message, signature), certificate, algorithms)
     }
 
     fn verify_tls13_signature(
@@ -100,7 +100,7 @@ impl ClientCertVerifier for ClientVerifier {
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        rustls::crypto::verify_tls13_signature(message, certificate, signature, algorithms)
+        version_1::verify_handshake(TlsVersion::V1_3, (message, signature), certificate, algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

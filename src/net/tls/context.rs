@@ -5,6 +5,7 @@ use std::sync::Arc;
 use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
 use rustls::crypto::{CryptoProvider, SupportedKxGroup};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, RootCertStore, SupportedCipherSuite, SupportedProtocolVersion};
 use x509_parser::x509::X509Version;
 
@@ -39,7 +40,12 @@ pub(super) fn build(settings: &TlsSettings) -> Result<ClientConfig, SecurityErro
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier));
     match identity(settings, &provider)? {
-        Some((chain, key)) => builder.with_client_auth_cert(chain, key).map_err(invalid),
+        // rustls' shorter way parses the certificate, and so refuses version 1.
+        Some((chain, key)) => {
+            let key = provider.key_provider.load_private_key(key).map_err(invalid)?;
+            let pair = SingleCertAndKey::from(CertifiedKey::new(chain, key));
+            Ok(builder.with_client_cert_resolver(Arc::new(pair)))
+        }
         None => Ok(builder.with_no_client_auth()),
     }
 }
@@ -164,7 +170,9 @@ pub(super) fn identity(
     }
     for key in &all.keys {
         let signing = provider.key_provider.load_private_key(key.clone_key());
-        let signing = signing.map_err(|cause| fault(&cause.to_string()))?;
+        let signing = signing.map_err(|_| {
+            fault("klog cannot use its private key: it knows RSA with 2048 to 8192 bits, the curves P-256 and P-384, and Ed25519")
+        })?;
         let belongs = |certificate: &&CertificateDer<'static>| {
             // rustls itself does not compare the keys of certificates of version 1.
             let details = x509_parser::parse_x509_certificate(certificate);

@@ -2,6 +2,7 @@ use std::io;
 
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 
+use super::certificate::describe_fault;
 use crate::net::frame::other_protocol;
 
 /// Why the TLS handshake with a client failed.
@@ -65,7 +66,7 @@ fn explain(error: &TlsError) -> String {
         TlsError::InvalidCertificate(CertificateError::UnknownIssuer) => {
             "the client's certificate was issued by none of the CAs in ssl.truststore.location".into()
         }
-        TlsError::InvalidCertificate(why) => format!("the client's certificate is not valid: {why}"),
+        TlsError::InvalidCertificate(why) => format!("the client's certificate is not valid: {}", describe_fault(why)),
         other => format!("the TLS handshake failed: {other}"),
     }
 }

@@ -1,5 +1,6 @@
 //! TLS of a listener: its certificate, and the clients' certificates that it accepts.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,19 +8,22 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
+use rustls::pki_types::CertificateDer;
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConnection, Connection, ServerConnection};
 use tokio::net::TcpStream;
 
 use super::certificate::CertificateDetails;
 use super::client_verifier::ClientVerifier;
 use super::files::{FileVersions, versions};
 use super::session::{ServerConfigs, TlsSession};
-use super::{HandshakeError, TlsSettings, context};
+use super::{HandshakeError, Tls, TlsSettings, context};
 use crate::auth::{Principal, PrincipalRules};
 use crate::base::{Millis, utc_time};
 use crate::net::SecurityError;
+use crate::net::security_error::explain;
 
 /// Whether a listener asks its clients for certificates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -151,14 +155,36 @@ impl ListenerTls {
         tokio::time::timeout(timeout, handshake).await.unwrap_or(Err(HandshakeError::Slow))
     }
 
+    /// Shakes hands in memory with a client that connects to `host`. Returns the client's principal.
+    ///
+    /// # Errors
+    /// The reason of the side that refuses.
+    pub fn rehearse(&self, client: &Tls, host: &str) -> Result<Principal, String> {
+        let name =
+            host.to_owned().try_into().map_err(|_| format!("{host} is not a valid host name"))?;
+        let config = client.config().map_err(|cause| cause.to_string())?;
+        let of_client = |cause: rustls::Error| explain(io::Error::other(cause), true).to_string();
+        let of_server = |cause: rustls::Error| HandshakeError::Tls(cause).to_string();
+        let mut client = Connection::from(ClientConnection::new(config, name).map_err(of_client)?);
+        let mut server = Connection::from(ServerConnection::new(self.config()).map_err(of_server)?);
+        while client.wants_write() || server.wants_write() {
+            pass(&mut client, &mut server).map_err(of_server)?;
+            pass(&mut server, &mut client).map_err(of_client)?;
+        }
+        let certificate = server.peer_certificates().and_then(<[_]>::first).cloned();
+        self.owner(certificate).map_err(|cause| cause.to_string())
+    }
+
     /// The owner of a client's certificate.
     pub(in crate::net) fn principal(
         &self,
         session: &TlsSession,
     ) -> Result<Principal, HandshakeError> {
-        let (Some(rules), Some(certificate)) =
-            (&self.settings.principals, session.client_certificate())
-        else {
+        self.owner(session.client_certificate())
+    }
+
+    fn owner(&self, certificate: Option<CertificateDer<'_>>) -> Result<Principal, HandshakeError> {
+        let (Some(rules), Some(certificate)) = (&self.settings.principals, certificate) else {
             return Ok(Principal::ANONYMOUS);
         };
         let subject = CertificateDetails::read(&certificate).map(|details| details.subject);
@@ -168,6 +194,17 @@ impl ListenerTls {
             None => Err(HandshakeError::NoPrincipal { subject }),
         }
     }
+}
+
+/// Hands over the bytes that one side of a handshake has written.
+fn pass(from: &mut Connection, to: &mut Connection) -> Result<(), rustls::Error> {
+    let mut bytes = Vec::new();
+    while from.wants_write() && from.write_tls(&mut bytes).is_ok() {}
+    let mut rest = &bytes[..];
+    while !rest.is_empty() && to.read_tls(&mut rest).is_ok_and(|count| count > 0) {
+        to.process_new_packets()?;
+    }
+    Ok(())
 }
 
 impl Loaded {
@@ -186,6 +223,15 @@ impl Loaded {
             let time = utc_time(certificate.valid_until);
             let message = format!("the certificate of {} expired at {time}", certificate.subject);
             return Err(SecurityError::Settings(message));
+        }
+        let mut issuers = chain.iter().skip(1).filter_map(CertificateDetails::read);
+        if let Some(issuer) = issuers.find(|issuer| issuer.valid_until < now) {
+            // A client that knows a newer certificate of this CA still connects.
+            let (subject, time) = (issuer.subject, utc_time(issuer.valid_until));
+            tracing::warn!(
+                "the certificate of {subject}, a CA in the chain of {}, expired at {time}: clients will refuse the chain",
+                certificate.subject
+            );
         }
         let invalid = |cause: rustls::Error| SecurityError::Settings(cause.to_string());
         let verifier: Arc<dyn ClientCertVerifier> = match settings.client_auth {

@@ -14,6 +14,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod verifier;
+mod version_1;
 
 use std::fmt;
 use std::sync::Arc;

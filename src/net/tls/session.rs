@@ -190,6 +190,10 @@ fn receive(socket: &TcpStream, received: &mut BytesMut) -> io::Result<usize> {
     count
 }
 
+/// The alert of TLS 1.2 for a missing certificate, as Kafka sends it. rustls would send one that only
+/// TLS 1.3 has. Records are not encrypted yet at this point.
+const BAD_CERTIFICATE: [u8; 7] = [21, 3, 3, 0, 2, 2, 42];
+
 impl State {
     /// Continues the handshake. `None` once it is complete.
     fn shake_hands(&mut self, socket: &TcpStream) -> Result<Option<Wait>, HandshakeError> {
@@ -267,6 +271,12 @@ impl State {
         let count = self.tls.read_tls(&mut rest)?;
         self.received.advance(count);
         let processed = self.tls.process_new_packets();
+        if matches!(processed, Err(rustls::Error::NoCertificatesPresented))
+            && self.tls.protocol_version() == Some(rustls::ProtocolVersion::TLSv1_2)
+        {
+            let _ = socket.try_write(&BAD_CERTIFICATE); // the connection ends anyway
+            return Err(io::Error::other(rustls::Error::NoCertificatesPresented));
+        }
         // An alert, or an answer to new keys. What does not leave at once leaves with the next response.
         match self.flush(socket) {
             Err(error) if error.kind() != ErrorKind::WouldBlock && processed.is_ok() => {

@@ -6,13 +6,14 @@
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use x509_parser::certificate::X509Certificate;
 
-use super::certificate::{matches_host, names};
+use super::certificate::{describe_fault, matches_host, names};
+use super::{TlsVersion, version_1};
 use crate::base::{Millis, utc_time};
 use crate::net::SecurityError;
 use crate::net::security_error::refuse;
@@ -38,7 +39,21 @@ impl Verifier {
         let (_, details) = x509_parser::parse_x509_certificate(end_entity)
             .map_err(|_| Error::from(CertificateError::BadEncoding))?;
         check_time(&details, now)?;
-        let parsed = ParsedCertificate::try_from(end_entity)?;
+        if let Some(old) = version_1::parse(end_entity)
+            && (self.trusted.contains(end_entity)
+                || version_1::has_trusted_issuer(&old, &self.trusted, &self.algorithms))
+        {
+            let (host, names) = (server_name.to_str().into_owned(), names(&old));
+            let is_name = matches!(server_name, ServerName::DnsName(_));
+            return match !self.verify_hostname
+                || is_name && names.iter().any(|name| matches_host(name, &host))
+            {
+                true => Ok(()),
+                false => Err(refuse(SecurityError::WrongName { host, names: names.join(", ") })),
+            };
+        }
+        let parsed = ParsedCertificate::try_from(end_entity)
+            .map_err(|cause| self.explain(cause, &details, intermediates))?;
         if !self.trusted.contains(end_entity) {
             let algorithms = self.algorithms.all;
             let roots = &self.roots;
@@ -72,7 +87,7 @@ impl Verifier {
                 refuse(SecurityError::UnknownIssuer { issuer, trusted })
             }
             Error::InvalidCertificate(other) => {
-                refuse(SecurityError::BadCertificate(other.to_string()))
+                refuse(SecurityError::BadCertificate(describe_fault(&other)))
             }
             other => other,
         }
@@ -136,7 +151,12 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        version_1::verify_handshake(
+            TlsVersion::V1_2,
+            (message, signature),
+            certificate,
+            &self.algorithms,
+        )
     }
 
     fn verify_tls13_signature(
@@ -145,7 +165,12 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        version_1::verify_handshake(
+            TlsVersion::V1_3,
+            (message, signature),
+            certificate,
+            &self.algorithms,
+        )
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -3,17 +3,14 @@
 use super::decisions::{Committed, Decisions};
 use super::member::{Member, failed};
 use super::{Decided, Reply};
-use crate::base::{Offset, with_causes};
+use crate::base::{ErrorCode, Offset, with_causes};
 use crate::log::AppendError;
-use crate::meta::{Command, Image};
+use crate::meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
 use crate::quorum::load::{first_records, in_batches};
 use crate::quorum::replay::{ApplyError, apply_batch};
 use crate::quorum::{StartError, SubmitError};
 use crate::raft::{Input, KRAFT_VERSIONS};
 use crate::record::control::ControlRecord;
-
-/// The metadata.version that allows kraft.version 1 (3.9-IV0).
-const CHANGEABLE_VOTERS: i16 = 21;
 
 impl Member {
     /// Becomes the active controller once the first batch of the own epoch is committed, and with it all
@@ -88,6 +85,10 @@ impl Member {
                     end = batch.end;
                     decisions.add(end, Some(image), Some((reply, answer)));
                     appended.push(batch);
+                }
+                Err(StartError::Unstorable(cause)) => {
+                    let message = format!("the change cannot be stored: {cause}");
+                    refuse(reply, Refused { code: ErrorCode::InvalidRequest, message }.into());
                 }
                 // The batch was removed again. The next attempt succeeds once the disk has room.
                 Err(StartError::Append(AppendError::Storage(error)))

@@ -11,6 +11,7 @@ use crate::raft::{
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// The pause after fetched records that cannot be written.
@@ -31,6 +32,10 @@ impl Member {
         let quorum = (self.raft.epoch().get(), self.raft.high_watermark().get());
         if **self.published.quorum.load() != quorum {
             self.published.quorum.store(Arc::new(quorum));
+        }
+        self.published.kraft_version.store(self.raft.voters().kraft_version(), Ordering::Relaxed);
+        if self.decisions.is_some() || self.first_goal.is_some_and(|goal| goal <= self.applied) {
+            self.published.is_current.store(true, Ordering::Release);
         }
         Ok(())
     }

@@ -11,8 +11,7 @@ use tokio::sync::{oneshot, watch};
 use super::decisions::Decisions;
 use super::peers::Peers;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
-use crate::base::Protection;
-use crate::base::{LeaderEpoch, Offset, with_causes};
+use crate::base::{ErrorCode, LeaderEpoch, Offset, Protection, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
 use crate::os::Os;
@@ -22,7 +21,7 @@ use crate::quorum::metadata_log::MetadataLog;
 use crate::quorum::observer::end_process;
 use crate::quorum::published::Published;
 use crate::quorum::{StartError, SubmitError};
-use crate::raft::{Caller, Input, Raft, Request, Response, Stored, VoterHistory};
+use crate::raft::{Body, Caller, Input, Raft, Response, Stored, VoterHistory};
 use crate::record::control::Voter;
 
 /// The most decisions that share one fdatasync.
@@ -39,6 +38,8 @@ pub struct Member {
     /// The committed image, with the log up to `applied`.
     pub(super) image: Image,
     pub(super) applied: Offset,
+    /// The first high watermark that a leader has reported.
+    pub(super) first_goal: Option<Offset>,
     /// While this node is the active controller.
     pub(super) decisions: Option<Decisions>,
     /// The first records of a new cluster.
@@ -116,6 +117,7 @@ impl Member {
             memory,
             image: loaded.image,
             applied: loaded.applied,
+            first_goal: None,
             decisions: None,
             formatted: loaded.formatted,
             min_isr: settings.min_isr,
@@ -188,8 +190,25 @@ impl Member {
         for message in messages {
             match message {
                 Message::Decide(command, reply) => commands.push((command, reply)),
-                Message::Serve(request, reply) => self.serve(request, reply)?,
-                Message::Answered(id, response) => self.step(Input::Response { id, response })?,
+                Message::Serve(request, reply) => {
+                    let caller = self.add_caller(reply);
+                    self.step(Input::Request { caller, request })?;
+                }
+                Message::RaiseVersion { validate_only, reply } => {
+                    let caller = self.add_caller(reply);
+                    self.step(Input::RaiseVersion { caller, validate_only })?;
+                }
+                Message::Answered(id, response) => {
+                    if let Ok(Response {
+                        error: ErrorCode::None,
+                        body: Body::Fetch { high_watermark, .. },
+                        ..
+                    }) = &response
+                    {
+                        self.first_goal = self.first_goal.or(*high_watermark);
+                    }
+                    self.step(Input::Response { id, response })?;
+                }
                 Message::Unreachable(address) => {
                     if self.raft.leader_address() == Some(address) {
                         self.step(Input::LeaderUnreachable)?;
@@ -205,15 +224,10 @@ impl Member {
         if commands.is_empty() { Ok(()) } else { self.decide(commands) }
     }
 
-    fn serve(
-        &mut self,
-        request: Request,
-        reply: oneshot::Sender<Response>,
-    ) -> Result<(), StartError> {
+    fn add_caller(&mut self, reply: oneshot::Sender<Response>) -> Caller {
         self.last_caller += 1;
-        let caller = Caller(self.last_caller);
-        self.callers.insert(caller, reply);
-        self.step(Input::Request { caller, request })
+        self.callers.insert(Caller(self.last_caller), reply);
+        Caller(self.last_caller)
     }
 
     /// Lets another node lead the quorum before this one stops.

@@ -14,6 +14,7 @@ mod quorum_view;
 mod settings;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc;
 use std::thread::JoinHandle;
 
@@ -61,6 +62,10 @@ enum Message {
     /// No connection to this address can be opened.
     Unreachable(crate::raft::Address),
     Describe(oneshot::Sender<QuorumView>),
+    RaiseVersion {
+        validate_only: bool,
+        reply: oneshot::Sender<Response>,
+    },
     /// With the permission to wait for another leader of the quorum.
     Stop {
         hands_over: bool,
@@ -159,6 +164,25 @@ impl ControllerStore {
         response.await.ok()
     }
 
+    /// Raises kraft.version to 1, with which the set of voters can change.
+    ///
+    /// # Errors
+    /// This node is not the active controller, or has not heard every voter.
+    pub async fn raise_kraft_version(&self, validate_only: bool) -> Result<(), SubmitError> {
+        let (reply, response) = oneshot::channel();
+        self.send(Message::RaiseVersion { validate_only, reply })?;
+        let (code, message) = match response.await.map_err(|_| SubmitError::Stopped)?.error {
+            ErrorCode::None => return Ok(()),
+            ErrorCode::NotLeaderOrFollower => return Err(not_active()),
+            ErrorCode::VoterNotFound => (
+                ErrorCode::InvalidUpdateVersion,
+                "kraft.version 1 needs every voter to run, with a listener for controllers and a release that supports it",
+            ),
+            code => (code, "the voters have not confirmed kraft.version 1 yet"),
+        };
+        Err(Refused { code, message: message.into() }.into())
+    }
+
     /// The voters and observers, as this node knows them.
     ///
     /// # Errors
@@ -208,6 +232,10 @@ impl MetadataStore for ControllerStore {
         self.published.applied.load().image.clone()
     }
 
+    fn is_current(&self) -> bool {
+        self.published.is_current.load(Ordering::Acquire)
+    }
+
     fn changes(&self) -> watch::Receiver<u64> {
         self.published.changes.subscribe()
     }
@@ -242,6 +270,7 @@ impl MetadataStore for ControllerStore {
             leader_directory_id: if is_own { self.directory_id } else { TopicId::ZERO },
             leader_epoch,
             high_watermark,
+            kraft_version: self.published.kraft_version.load(Ordering::Relaxed),
             at_ms: self.os.clock.now().0,
         }
     }

@@ -76,7 +76,7 @@ pub(super) struct LogEnd {
 
 #[derive(Debug)]
 pub struct LogReader {
-    id: ObserverId,
+    pub(super) id: ObserverId,
     pub(super) leaders: LeaderTracker,
     committed: LogEnd,
     uncommitted: VecDeque<Batch>,

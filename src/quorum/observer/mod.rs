@@ -11,6 +11,7 @@ mod requests;
 pub(super) mod submit;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -102,6 +103,11 @@ impl MetadataStore for Observer {
         self.published.applied.load().image.clone()
     }
 
+    /// [`Observer::start`] waits for this.
+    fn is_current(&self) -> bool {
+        true
+    }
+
     fn changes(&self) -> watch::Receiver<u64> {
         self.published.changes.subscribe()
     }
@@ -119,6 +125,7 @@ impl MetadataStore for Observer {
             leader_directory_id: TopicId::ZERO,
             leader_epoch,
             high_watermark,
+            kraft_version: self.published.kraft_version.load(Ordering::Relaxed),
             at_ms: self.os.clock.now().0,
         }
     }

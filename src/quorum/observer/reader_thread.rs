@@ -2,6 +2,7 @@
 //! the image.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -33,6 +34,7 @@ pub(super) struct ReaderThread {
     published: Arc<Published>,
     image: Image,
     end: i64,
+    has_seen_twin: bool,
 }
 
 impl ReaderThread {
@@ -47,7 +49,15 @@ impl ReaderThread {
             ..settings
         };
         let image = Image::default();
-        ReaderThread { reader, settings, connection: None, published, image, end: 0 }
+        ReaderThread {
+            reader,
+            settings,
+            connection: None,
+            published,
+            image,
+            end: 0,
+            has_seen_twin: false,
+        }
     }
 
     /// Reads until `stop`. Reports to `complete` once the image has all committed records, or that
@@ -108,6 +118,15 @@ impl ReaderThread {
                 Vec::new()
             }
         };
+        // A leader does not answer a fetch with its own id.
+        if let Some(twin) = self.reader.leader().filter(|leader| leader.id == self.reader.id.node)
+            && !std::mem::replace(&mut self.has_seen_twin, true)
+        {
+            tracing::warn!(
+                "another node has this node.id: the active controller at {}; stop this one, or give it a new id and directory",
+                twin.address
+            );
+        }
         let mut has_changed = false;
         for part in committed {
             has_changed |= self.apply(part)?;
@@ -150,8 +169,8 @@ impl ReaderThread {
     fn apply(&mut self, committed: Committed) -> Result<bool, StartError> {
         match committed {
             Committed::Batch(batch) => {
-                let leaders = &mut self.reader.leaders;
-                let note = |control| note_voters(leaders, &control);
+                let (leaders, published) = (&mut self.reader.leaders, &self.published);
+                let note = |control| note_quorum(leaders, published, &control);
                 let has_changed = apply_batch(&mut self.image, &batch, self.end, note)?;
                 self.end = batch.header().last_offset() + 1;
                 Ok(has_changed)
@@ -159,7 +178,10 @@ impl ReaderThread {
             Committed::Snapshot { id, content } => {
                 let mut image = Image::default();
                 let content = snapshot::decode(content)?;
-                content.quorum.iter().for_each(|it| note_voters(&mut self.reader.leaders, it));
+                content
+                    .quorum
+                    .iter()
+                    .for_each(|it| note_quorum(&mut self.reader.leaders, &self.published, it));
                 for record in content.records {
                     let offset = id.end_offset;
                     let replayed = image.replay(&record);
@@ -181,7 +203,10 @@ impl ReaderThread {
     }
 }
 
-fn note_voters(leaders: &mut LeaderTracker, control: &ControlRecord) {
+fn note_quorum(leaders: &mut LeaderTracker, published: &Published, control: &ControlRecord) {
+    if let ControlRecord::KraftVersion { version } = control {
+        published.kraft_version.store(*version, Ordering::Relaxed);
+    }
     if let ControlRecord::Voters(voters) = control {
         // The quorum's listener comes first.
         let first = |voter: &Voter| {

@@ -114,3 +114,26 @@ fn only_a_known_standby_controller_is_unregistered() {
     assert_eq!(unregister(standby), ErrorCode::None);
     assert_eq!(unregister(standby), ErrorCode::ControllerIdNotRegistered);
 }
+
+#[test]
+fn fixed_voters_become_changeable_with_kraft_version_1() {
+    let mut nodes = Nodes::three_voters();
+    let level = |nodes: &Nodes| {
+        let features = nodes.json("cluster features");
+        features.iter().find(|it| it["feature"] == "kraft.version").unwrap()["level"].as_i64()
+    };
+    assert_eq!(level(&nodes), None);
+    until("all voters have reported", || {
+        nodes.klog("cluster features --set kraft.version=1").ok.then_some(())
+    });
+    until("the brokers know the level", || (level(&nodes) == Some(1)).then_some(()));
+    assert!(
+        nodes.klog("cluster features --set kraft.version=0").stderr.contains("can only be raised")
+    );
+    (1..=3).for_each(|node| nodes.kill(node));
+    (1..=3).for_each(|node| nodes.start_voter(node));
+    (1..=3).for_each(|node| nodes.until_listening(node));
+    nodes.assert_healed(&[1, 2, 3]);
+    nodes.klog("cluster quorum remove 3").text();
+    until("node 3 is no voter", || (nodes.voter_ids() == [1, 2]).then_some(()));
+}

@@ -14,5 +14,6 @@ mod requests;
 mod retention;
 mod topic_config;
 mod topics;
+mod unhappy_cases;
 mod versions;
 mod wire;

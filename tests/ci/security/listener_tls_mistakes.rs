@@ -187,3 +187,60 @@ fn certificate_that_expires_soon_is_reported() {
     let days: f64 = days.parse().expect("a number");
     assert!((1.9..2.1).contains(&days), "{days}");
 }
+
+#[test]
+fn client_certificate_of_version_1_needs_a_trusted_issuer() {
+    let folder = certificates();
+    // Without extensions, OpenSSL before 3.2 writes version 1.
+    run_lines(
+        folder.path(),
+        "openssl x509 -req -in client.csr -CA ca.pem -CAkey ca.key -days 2 -out old.pem
+        openssl req -x509 -key server.key -subj '/CN=Test CA' -days 2 -out impostor.pem
+        openssl x509 -req -in client.csr -CA impostor.pem -CAkey server.key -days 2 -out forged.pem",
+    );
+    let settings = [
+        ("ssl.keystore.location", "@both.pem"),
+        ("ssl.truststore.location", "@ca.pem"),
+        ("ssl.client.auth", "required"),
+    ];
+    let broker = start(folder.path(), &settings);
+    let connects = |certificate: &str, version: &str| {
+        let mut command = checkout::klog();
+        command.current_dir(folder.path()).args([
+            "topics",
+            "list",
+            "--timeout",
+            "20s",
+            "-b",
+            broker.address(),
+        ]);
+        command.args([
+            "-Xsecurity.protocol=SSL",
+            "-Xssl.ca.location=ca.pem",
+            "-Xssl.key.location=client.key",
+        ]);
+        command
+            .arg(format!("-Xssl.certificate.location={certificate}"))
+            .arg(format!("-Xssl.enabled.protocols={version}"));
+        run(&mut command, b"", DEADLINE).ok
+    };
+    for version in ["TLSv1.2", "TLSv1.3"] {
+        assert!(connects("old.pem", version) && !connects("forged.pem", version), "{version}");
+    }
+}
+
+#[test]
+fn check_finds_a_certificate_that_nodes_would_refuse() {
+    let folder = certificates();
+    run_lines(
+        folder.path(),
+        "printf 'subjectAltName=IP:127.0.0.1\\nextendedKeyUsage=serverAuth' > names
+        openssl x509 -req -in server.csr -CA ca.pem -CAkey ca.key -days 2 -extfile names | cat - server.key > half.pem",
+    );
+    let node = "listeners=SSL://127.0.0.1:9093,CONTROLLER://127.0.0.1:9094\ncontroller.listener.names=CONTROLLER
+        listener.security.protocol.map=SSL:SSL,CONTROLLER:SSL\ninter.broker.listener.name=SSL
+        ssl.truststore.location=@ca.pem\nssl.client.auth=required\nssl.keystore.location=@";
+    check(folder.path(), &format!("{node}both.pem")).output();
+    let refused = check(folder.path(), &format!("{node}half.pem"));
+    assert!(!refused.ok && refused.stderr.contains("clients need clientAuth"), "{refused:?}");
+}

@@ -1,7 +1,9 @@
 //! TLS, logins, ACLs and quotas with every client.
 
 mod acl_logins;
+mod bounds;
 mod delegation_tokens;
+mod guarded_node;
 mod kafka_acls;
 mod kafka_quotas;
 mod listener_tls;
@@ -9,5 +11,6 @@ mod listener_tls_mistakes;
 pub mod logins;
 mod oauth;
 mod quotas;
+mod random_requests;
 mod secured;
 mod users;

@@ -10,6 +10,7 @@ use rdkafka::{Offset, TopicPartitionList};
 use tempfile::TempDir;
 
 use crate::takeover::zookeeper_cluster::{ZooKeeper, ZooKeeperCluster};
+use harness::broker::Broker;
 use harness::checkout;
 use harness::clients::librdkafka::{self, config, read_to_end};
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
@@ -205,6 +206,11 @@ fn tools_of_kafka_3_see_klog_in_zookeeper() {
         let shown = znode(&zookeeper, &format!("/brokers/ids/{}", broker.id)).expect("it is there");
         assert!(shown["endpoints"].to_string().contains(&broker.address), "{shown}");
     }
+
+    let stranger = Broker::klog(None, &settings[..2]);
+    stranger.log_lines("the znodes belong to the cluster");
+    assert_eq!(znode(&zookeeper, "/controller"), Some(controller));
+    drop(stranger);
 
     zookeeper.stop();
     klog(&cluster.bootstrap(), "topics create late -p 1 -r 2");

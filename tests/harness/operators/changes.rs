@@ -93,15 +93,17 @@ pub fn one_address(site: &mut Site) {
     let is_named =
         site.controllers().contains(&node) && (site.kind != Kind::Joined || node == site.first);
     let has_fixed_voters = matches!(site.kind, Kind::Voters | Kind::Separate | Kind::Mixed);
-    for other in site.members().into_iter().filter(|other| is_named && *other != node) {
-        if !has_fixed_voters {
-            site.heal();
-        }
+    let others = Vec::from_iter(site.members().into_iter().filter(|it| is_named && *it != node));
+    // Fixed voters with different files find no majority, so all change at once.
+    if has_fixed_voters {
+        others.iter().for_each(|other| site.kill(*other));
+        return site.all_up();
+    }
+    for other in others {
+        site.heal();
         site.stop(other);
         site.up(other);
-        if site.is_klog(other) {
-            site.until_listening(other);
-        }
+        site.until_listening(other);
     }
 }
 

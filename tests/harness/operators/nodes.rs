@@ -140,6 +140,10 @@ impl Nodes {
         self.start(node, &format!("--listen {} {place}", self.at(node)));
     }
 
+    pub fn pid(&self, node: usize) -> u32 {
+        self.running[&node].id()
+    }
+
     pub fn log(&self, node: usize) -> String {
         fs::read_to_string(self.path(&format!("{node}.log"))).unwrap_or_default()
     }

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klog::wire::{Encoder, Request, decode_response_header, encode_request_header};
+use klog::wire::{Api, Encoder, Request, decode_response_header, encode_request_header};
 
 /// How long an answer, or the end of a connection, may take.
 pub(super) const DEADLINE: Duration = crate::wait::PATIENCE;
@@ -45,14 +45,14 @@ impl Raw {
     pub fn framed<R: Request>(&mut self, version: i16, request: &R) -> Vec<u8> {
         let mut body = Encoder::with_capacity(256);
         request.encode(version, &mut body).expect("the version carries the request");
-        self.frame_around::<R>(version, &body.into_bytes().expect("no holes"))
+        self.frame_around(R::API, version, &body.into_bytes().expect("no holes"))
     }
 
     /// The bytes of the next request, whose body is `body`.
-    pub(super) fn frame_around<R: Request>(&mut self, version: i16, body: &[u8]) -> Vec<u8> {
+    pub(super) fn frame_around(&mut self, api: Api, version: i16, body: &[u8]) -> Vec<u8> {
         self.sent += 1;
         let mut header = Encoder::with_capacity(64);
-        encode_request_header(R::API, version, self.sent, None, &mut header).expect("a header");
+        encode_request_header(api, version, self.sent, None, &mut header).expect("a header");
         let header = header.into_bytes().expect("no holes");
         let length = (header.len() + body.len()) as i32;
         [&length.to_be_bytes(), &header[..], body].concat()

@@ -1,5 +1,6 @@
 //! A client that sends exactly the bytes that a test wants, in any order.
 
+pub mod any_api;
 mod connection;
 pub mod requests;
 
@@ -17,7 +18,9 @@ use klog::wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataRespon
 use klog::wire::produce::{
     PartitionProduceData, PartitionProduceResponse, ProduceRequest, TopicProduceData,
 };
-use klog::wire::{Records, Request};
+use klog::wire::sasl_authenticate::SaslAuthenticateRequest;
+use klog::wire::sasl_handshake::SaslHandshakeRequest;
+use klog::wire::{Api, Records, Request, SecretBytes};
 use socket2::{Domain, Socket, Type};
 
 use connection::DEADLINE;
@@ -38,8 +41,22 @@ impl Raw {
 
     /// Sends a request's header, then `body`.
     pub fn send_body<R: Request>(&mut self, version: i16, body: &[u8]) {
-        let frame = self.frame_around::<R>(version, body);
+        self.send_any(R::API, version, body);
+    }
+
+    pub fn send_any(&mut self, api: Api, version: i16, body: &[u8]) {
+        let frame = self.frame_around(api, version, body);
         self.send_bytes(&frame);
+    }
+
+    /// Connects, and logs in with PLAIN. The password is the user's name.
+    pub fn log_in(address: &str, user: &str) -> Raw {
+        let mut raw = Raw::connect(address);
+        raw.call(1, &SaslHandshakeRequest { mechanism: "PLAIN".into(), ..Default::default() });
+        let auth_bytes = SecretBytes(format!("\0{user}\0{user}").into());
+        let response = raw.call(1, &SaslAuthenticateRequest { auth_bytes, ..Default::default() });
+        assert_eq!(response.error_code, 0, "{response:?}");
+        raw
     }
 
     /// The next response; `None` if the broker closes the connection or sends nothing.

@@ -33,3 +33,23 @@ fn profile_names_servers_and_security() {
     assert!(said.contains("no profile prod") && said.contains("profiles are test"), "{said}");
     run(&["topics", "list", "--profile", "../test"]).code(2);
 }
+
+#[test]
+fn typed_servers_win_over_the_variable() {
+    let (server, data) = harness::server::fresh();
+    let (servers, file) = (format!("bootstrap.servers={}", server.address), data.path().join("a"));
+    fs::write(&file, &servers).expect("can be written");
+    for option in [["-X", &servers], ["--command-config", file.to_str().expect("text")]] {
+        let mut klog = klog_assert(["topics", "list", "--timeout", "10s"].iter().chain(&option));
+        klog.env("KLOG_BOOTSTRAP_SERVERS", "127.0.0.1:1").assert().success();
+    }
+}
+
+#[test]
+fn unreachable_advertised_address_is_named_as_such() {
+    let data = tempfile::tempdir().expect("a folder");
+    let server = Server::start_with(data.path(), &["--advertise", "127.0.0.1:1"]);
+    let failed = server.klog(["groups", "list", "--timeout", "1s"]).assert().failure();
+    let said = harness::server::stderr(&failed);
+    assert!(said.contains("hint: the cluster advertises 127.0.0.1:1"), "{said}");
+}

@@ -11,7 +11,7 @@ use crate::output::Outcome;
 #[command(after_long_help = "Examples:
   klog acls create --allow User:alice --do read --on topic:orders --on 'group:billing-*'
   klog acls create --allow 'User:*' --do describe --on 'topic:*'
-  klog acls create --deny User:bob --do all --on topic:salaries --host 10.0.0.7")]
+  klog acls create --deny User:bob --do all --on topic:salaries --host 10.0.0.0/8")]
 pub struct Args {
     #[command(flatten)]
     rule: RuleArgs,
@@ -26,6 +26,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     if acls.is_empty() {
         let error = usage("an ACL needs a principal, an operation and a resource");
         return Err(advise(error, "for example --allow User:alice --do read --on topic:orders"));
+    }
+    // Plug-ins of Apache Kafka make principals of other types.
+    if let Some(mismatch) = acls[0].principal.mismatch() {
+        tracing::warn!("{mismatch}");
     }
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
     if args.change.dry_run {

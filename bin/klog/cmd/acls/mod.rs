@@ -8,6 +8,7 @@ mod rule;
 
 use clap::Subcommand;
 
+pub use self::rule::principal;
 use crate::admin_args;
 use crate::logging::LogArgs;
 

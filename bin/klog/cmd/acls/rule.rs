@@ -1,8 +1,8 @@
 //! How ACLs look on the command line and in lists.
 
 use klog::auth::{
-    Acl, AclFilter, CLUSTER_NAME, Operation, PatternFilter, PatternType, Permission, Principal,
-    ResourceType, WILDCARD,
+    Acl, AclFilter, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternFilter, PatternType,
+    Permission, Principal, ResourceType, WILDCARD,
 };
 use serde::Serialize;
 
@@ -20,6 +20,13 @@ pub struct Target {
 pub fn principal(text: &str) -> Result<Principal, String> {
     let parsed = Principal::parse(text).filter(|principal| !principal.name.is_empty());
     parsed.ok_or_else(|| format!("write User:{}", text.trim_matches(':')))
+}
+
+fn host(text: &str) -> Result<String, InvalidHost> {
+    Ok(match AclHost::parse(text)? {
+        AclHost::Address(address) => address.to_string(),
+        AclHost::Any | AclHost::Range(_) => text.to_owned(),
+    })
 }
 
 pub fn operation(text: &str) -> Result<Operation, String> {
@@ -65,9 +72,9 @@ pub struct RuleArgs {
     /// The resource: topic:NAME, topic:PREFIX*, group:…, transactional-id:… or cluster
     #[arg(long = "on", value_name = "RESOURCE", value_parser = target)]
     pub targets: Vec<Target>,
-    /// Only for clients with this IP address
-    #[arg(long, value_name = "ADDRESS")]
-    pub host: Option<std::net::IpAddr>,
+    /// Only for clients with this IP address, or in a range such as 10.0.0.0/8
+    #[arg(long, value_name = "ADDRESS", value_parser = host)]
+    pub host: Option<String>,
 }
 
 impl RuleArgs {
@@ -79,7 +86,7 @@ impl RuleArgs {
     /// Makes an ACL for each operation on each resource.
     pub fn acls(&self) -> Vec<Acl> {
         let Some((permission, principal)) = self.rule() else { return Vec::new() };
-        let host = self.host.map_or(WILDCARD.to_owned(), |host| host.to_string());
+        let host = self.host.as_deref().unwrap_or(WILDCARD);
         let pairs =
             self.targets.iter().flat_map(|on| self.operations.iter().map(move |it| (on, *it)));
         let acl = |(on, operation): (&Target, Operation)| Acl {
@@ -87,7 +94,7 @@ impl RuleArgs {
             pattern: on.pattern,
             name: on.name.as_str().into(),
             principal: principal.clone(),
-            host: host.as_str().into(),
+            host: host.into(),
             operation,
             permission,
         };
@@ -99,7 +106,7 @@ impl RuleArgs {
         let of = AclFilter {
             principal: self.rule().map(|(_, principal)| principal.to_string().into()),
             permission: self.rule().map(|(permission, _)| permission),
-            host: self.host.map(|host| host.to_string().into()),
+            host: self.host.as_deref().map(Into::into),
             ..AclFilter::default()
         };
         let on = |target: &Target| AclFilter {

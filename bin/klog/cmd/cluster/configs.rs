@@ -2,7 +2,8 @@
 
 use anyhow::Context as _;
 use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
-use klog::config::{AUTHORIZATION_KEYS, BROKER_KEYS, CLUSTER_KEYS, KAFKA_BROKER_KEYS, nearest};
+use klog::config::BrokerConfig;
+use klog::config::{AUTHORIZATION_KEYS, BROKER_KEYS, CLUSTER_KEYS, nearest};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -95,11 +96,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
 
 /// Brokers accept any name, because plugins have configs of their own.
 fn warn_of_typo(key: &str) {
-    let own =
-        BROKER_KEYS.iter().chain(CLUSTER_KEYS).chain(AUTHORIZATION_KEYS).map(|known| known.name);
-    let mut names = own.chain(KAFKA_BROKER_KEYS.iter().map(|known| known.name));
-    if names.clone().all(|known| known != key)
-        && let Some(known) = nearest(key, &mut names)
+    let names = BrokerConfig::known_names();
+    if !names.contains(&key)
+        && !key.starts_with("listener.name.")
+        && let Some(known) = nearest(key, names.into_iter())
     {
         message(format!("neither klog nor Kafka has a config {key}: did you mean {known}?"));
     }

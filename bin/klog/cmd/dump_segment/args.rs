@@ -120,6 +120,10 @@ pub struct RecordOptions {
     #[arg(long, requires = "records")]
     pub raw: bool,
 
+    /// Show the SCRAM keys and passwords in the metadata log, as --raw does too
+    #[arg(long, requires = "records")]
+    pub secrets: bool,
+
     /// Show only records with a matching key
     #[arg(long, value_name = "RE", value_parser = values::pattern, allow_hyphen_values = true, requires = "records")]
     pub key_regex: Option<Regex>,

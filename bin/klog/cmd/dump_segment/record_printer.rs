@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use klog::forensics::decode::{InternalTopic, write_control};
+use klog::forensics::decode::{InternalTopic, Secrets, write_control};
 use klog::record::{AnyBatch, Record};
 
 use crate::output::{ListFormat, Stdout, aligned, local_time};
@@ -15,6 +15,7 @@ pub struct RecordOrigin<'a> {
     pub partition: Option<i32>,
     /// Set if keys and values are decoded.
     pub decodes: Option<InternalTopic>,
+    pub secrets: Secrets,
 }
 
 /// The batch that contains a record.
@@ -81,7 +82,7 @@ impl RecordPrinter {
         };
         let key = |out: &mut Vec<u8>| internal.write_key(out, record.key.as_ref());
         let value = |out: &mut Vec<u8>| {
-            internal.write_value(out, record.key.as_ref(), record.value.as_ref());
+            internal.write_value(out, record.key.as_ref(), record.value.as_ref(), origin.secrets);
         };
         let out = self.out.buffer();
         match self.format {

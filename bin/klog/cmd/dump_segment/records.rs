@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use klog::forensics::decode::InternalTopic;
+use klog::forensics::decode::{InternalTopic, Secrets};
 use klog::forensics::{
     BatchVisibility, FileKind, PartitionDir, ReadAheadOptions, ScanItem, ScannedBatch, SegmentFile,
     SegmentReader, Segments, StopAt, TxnOutcomeReader,
@@ -69,7 +69,9 @@ impl RecordDump<'_> {
         let total = reader.bytes_within(from, to)? * passes;
         let progress = Progress::between_lines(wants_progress(log) && !self.args.follow, total);
         let decodes = InternalTopic::of(&source.topic).filter(|_| !self.args.records.raw);
-        let origin = RecordOrigin { topic: &source.topic, partition: source.partition, decodes };
+        let secrets = if self.args.records.secrets { Secrets::Shown } else { Secrets::Hidden };
+        let origin =
+            RecordOrigin { topic: &source.topic, partition: source.partition, decodes, secrets };
         self.printer.begin(&source.path.display().to_string())?;
         let mut hidden = HiddenBatches::default();
         loop {

@@ -1,6 +1,7 @@
 //! Commits offsets for a group, clamped to the logs, and prints each change.
 
 use klog::base::ErrorCode;
+use klog::base::quoted;
 use klog::client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 use serde::Serialize;
 
@@ -157,8 +158,10 @@ fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> a
     let error = explain(error).context(format!("cannot commit an offset of {topic}[{partition}]"));
     match joined {
         true => {
-            let hint =
-                format!("a member has joined: `klog groups describe {group} --members` shows it");
+            let hint = format!(
+                "a member has joined: `klog groups describe {word} --members` shows it",
+                word = quoted(&*group)
+            );
             advise(error, hint)
         }
         false => error,

@@ -1,6 +1,7 @@
 //! `klog groups delete-offsets`
 
 use klog::base::ErrorCode;
+use klog::base::quoted;
 use klog::client::{ClientError, GroupOffsets};
 
 use super::change::GroupChange;
@@ -50,7 +51,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         if !committed.keys().any(|partition| topic.has(partition)) {
             let topic = &topic.topic;
             let error = anyhow::anyhow!("group {group} has no committed offsets of topic {topic}");
-            outcome.failed(advise(error, format!("`klog groups describe {group}` shows all")));
+            outcome.failed(advise(
+                error,
+                format!("`klog groups describe {word}` shows all", word = quoted(&*group)),
+            ));
         }
     }
     committed.retain(|partition, _| args.topic.iter().any(|topic| topic.has(partition)));
@@ -90,7 +94,8 @@ fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> a
     match subscribed {
         true => {
             let hint = format!(
-                "stop the members that read {topic} first: `klog groups describe {group} --members`"
+                "stop the members that read {topic} first: `klog groups describe {word} --members`",
+                word = quoted(&*group)
             );
             advise(error, hint)
         }

@@ -1,5 +1,6 @@
 //! `klog groups describe --members`
 
+use klog::base::quoted;
 use klog::client::{GroupDescription, GroupMember, MemberAssignment};
 use serde::Serialize;
 
@@ -81,7 +82,8 @@ pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<
         if group.members.is_empty() {
             let name = &group.group;
             note(format!(
-                "group {name} has no members: `klog consume TOPIC -g {name}` joins the group"
+                "group {name} has no members: `klog consume TOPIC -g {word}` joins the group",
+                word = quoted(&*name)
             ));
         }
         for member in &group.members {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klog::base::quoted;
 use klog::client::{Admin, Client, GroupDescription, GroupMember, GroupOffsets, OffsetRange};
 use serde::Serialize;
 
@@ -109,7 +110,8 @@ pub async fn print(
         if rows_of_group.is_empty() {
             let name = &group.group.group;
             note(format!(
-                "group {name} has no committed offsets: `klog groups reset {name} --topic T --to earliest` commits some"
+                "group {name} has no committed offsets: `klog groups reset {word} --topic T --to earliest` commits some",
+                word = quoted(&*name)
             ));
         }
         rows.begin_part();

@@ -1,10 +1,13 @@
 //! Errors for changes that a group does not allow.
 
 use klog::base::ErrorCode;
+use klog::base::quoted;
+use klog::base::shortened;
 use klog::client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
 
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::record::printable;
 
 /// Members that a hint names.
 const NAMED: usize = 3;
@@ -51,11 +54,11 @@ fn members(group: &GroupDescription) -> String {
     }
     let name = |member: &klog::client::GroupMember| {
         let name = member.instance_id.as_ref().unwrap_or(&member.client_id);
-        format!("{name} at {}", member.host)
+        format!("{} at {}", printable(shortened(name, 200).as_bytes()), member.host)
     };
     let mut text = group.members.iter().take(NAMED).map(name).collect::<Vec<_>>().join(", ");
     if let Some(more) = group.members.len().checked_sub(NAMED).filter(|more| *more > 0) {
-        let group = &group.group;
+        let group = quoted(&group.group);
         text.push_str(&format!(", and {more} more (`klog groups describe {group} --members`)"));
     }
     text

@@ -1,5 +1,6 @@
 //! One interface over a plain producer and a transactional one.
 
+use klog::base::quoted;
 use klog::client::{
     Client, Delivery, ErrorClass, ProduceError, Producer, ProducerConfig, ProducerRecord, Totals,
     TransactionError, TransactionalProducer,
@@ -103,7 +104,10 @@ impl AnyProducer {
 fn not_committed(id: &str, error: TransactionError) -> anyhow::Error {
     if error.class() == ErrorClass::Retriable {
         let error = explain(error).context("the transaction may or may not be committed");
-        return advise(error, format!("`klog transactions describe {id}` shows its state"));
+        return advise(
+            error,
+            format!("`klog transactions describe {word}` shows its state", word = quoted(&*id)),
+        );
     }
     explain(error).context("the transaction is not committed")
 }

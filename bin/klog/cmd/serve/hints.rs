@@ -93,7 +93,7 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
             Some("free some space on this disk, then start klog again".into())
         }
         StartError::Metadata(_) => Some(verify(metadata)),
-        StartError::Tls(_)
+        StartError::Unprotected(_) | StartError::Tls(_)
         | StartError::Register(_) | StartError::Join(_) | StartError::Storage(_) => None,
     };
     match hint {

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use klog::base::{TopicName, utc_time};
 use klog::broker::{
-    Broker, Loggers, adopt_id, check_metrics_token, load_certificates, sasl_listeners,
+    Broker, Loggers, adopt_id, check_metrics_token, check_self, load_certificates, sasl_listeners,
 };
 use klog::config::BrokerConfig;
 use klog::log::partition_of;
@@ -104,10 +104,13 @@ fn confirm(file: Option<&Path>, config: &BrokerConfig, others: &str) -> anyhow::
     out.flush()
 }
 
-/// Loads the certificates of the listeners, and describes each in a line.
+/// Loads the certificates of the listeners, tries the node's own login, and describes each certificate in a line.
 fn certificates(config: &BrokerConfig) -> anyhow::Result<String> {
     let now = Os::real().clock.now();
     let listeners = load_certificates(config, now)?;
+    for warning in check_self(config, &listeners)? {
+        tracing::warn!("{warning}");
+    }
     let lines = listeners.iter().map(|listener| {
         let certificate = listener.tls.certificate();
         format!(

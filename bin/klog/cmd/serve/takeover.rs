@@ -44,8 +44,9 @@ pub fn hint(error: &TakeoverError) -> Option<&'static str> {
         TakeoverError::Empty(_) => Some(
             "set log.dirs to the directories of that Kafka; or remove the line zookeeper.connect to begin a new cluster",
         ),
-        TakeoverError::ZooKeeper(_) | TakeoverError::Foreign { .. } | TakeoverError::Storage(_) => {
-            None
-        }
+        TakeoverError::ZooKeeper(_)
+        | TakeoverError::Foreign { .. }
+        | TakeoverError::Unprotected(_)
+        | TakeoverError::Storage(_) => None,
     }
 }

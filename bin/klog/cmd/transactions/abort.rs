@@ -1,6 +1,7 @@
 //! `klog transactions abort`
 
 use anyhow::Context as _;
+use klog::base::quoted;
 use klog::base::{ErrorCode, Millis, TopicName};
 use klog::client::{Admin, OpenTransaction, TransactionFilter};
 
@@ -158,5 +159,11 @@ async fn check_hanging(admin: &Admin, open: &OpenTransaction) -> anyhow::Result<
     let owner = admin.list_transactions(&filter).await.map_err(explain)?.into_iter().next();
     let id = owner.map_or_else(|| "ID".to_owned(), |owner| owner.transactional_id);
     let error = anyhow::anyhow!("the transaction does not hang: {id} is still in progress");
-    Err(advise(error, format!("`klog transactions abort {id}` aborts it and fences its producer")))
+    Err(advise(
+        error,
+        format!(
+            "`klog transactions abort {word}` aborts it and fences its producer",
+            word = quoted(&*id)
+        ),
+    ))
 }

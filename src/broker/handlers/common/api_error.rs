@@ -5,9 +5,12 @@ use std::hash::Hash;
 
 use bytestring::ByteString;
 
-use crate::base::ErrorCode;
+use crate::base::{ErrorCode, shortened};
 use crate::meta::Refused;
 use crate::quorum::SubmitError;
+
+/// Messages repeat the names in a request, which may fill a string by themselves.
+const MAX_MESSAGE_BYTES: usize = 1000;
 
 /// An error code, never NONE, with a message for the client (Kafka's class of this name).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,7 +41,10 @@ impl From<SubmitError> for ApiError {
 pub fn error_fields<T>(result: &Result<T, ApiError>) -> (i16, Option<ByteString>) {
     match result {
         Ok(_) => (ErrorCode::None.to_wire(), None),
-        Err(failure) => (failure.code.to_wire(), Some(failure.message.as_str().into())),
+        Err(failure) => (
+            failure.code.to_wire(),
+            Some(shortened(&failure.message, MAX_MESSAGE_BYTES).as_ref().into()),
+        ),
     }
 }
 

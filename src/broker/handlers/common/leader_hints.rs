@@ -30,7 +30,7 @@ pub struct LeaderHints {
 
 impl LeaderHints {
     /// The leader and its epoch. The topic is found by id, or by name if the id is zero. `None` if
-    /// the partition has no leader.
+    /// the partition does not exist.
     pub fn leader(
         &mut self,
         node: &Node,
@@ -41,8 +41,9 @@ impl LeaderHints {
         let image = self.image.get_or_insert_with(|| node.image());
         let topic = if id.is_zero() { image.topic(name) } else { image.topic_by_id(id) };
         let record = topic?.partitions.get(usize::try_from(partition).ok()?)?;
-        let leader = image.brokers().find(|broker| broker.broker_id == record.leader)?;
-        if let Some(at) = endpoint(leader, listener) {
+        if let Some(leader) = image.broker(record.leader)
+            && let Some(at) = endpoint(leader, listener)
+        {
             let found =
                 LeaderEndpoint { host: at.host.clone(), port: at.port, rack: leader.rack.clone() };
             self.endpoints.insert(record.leader, found);

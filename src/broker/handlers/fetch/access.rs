@@ -29,6 +29,15 @@ impl FetchAccess {
         }
     }
 
+    /// The error for an id that no topic has.
+    pub fn unknown_id(&self) -> ErrorCode {
+        match self {
+            FetchAccess::All => ErrorCode::UnknownTopicId,
+            FetchAccess::None => FETCH.error(),
+            FetchAccess::Consumer(access) => access.unknown_id(),
+        }
+    }
+
     pub fn check(&self, topic: &str) -> Result<(), ErrorCode> {
         let allowed = match self {
             FetchAccess::All => true,

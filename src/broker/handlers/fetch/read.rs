@@ -57,11 +57,10 @@ pub fn find(
         true => node.partitions.topic_by_id(key.topic_id),
         false => node.partitions.topic(&key.topic),
     };
-    // An unknown id is no secret, but a name is.
     match &topic {
         Some(topic) => options.access.check(&topic.name)?,
         None if !options.uses_topic_ids() => options.access.check(&key.topic)?,
-        None => {}
+        None => return Err(options.access.unknown_id()),
     }
     partition_lookup::find(topic.as_ref(), key.partition, options.unknown())
 }

@@ -1,10 +1,11 @@
 //! UnregisterController (key 94), v0. Removes the registration of a controller other than the active one.
 //! A controller that still runs registers again.
 
+use super::common::api_error::{ApiError, error_fields};
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
-use crate::meta::ClusterCommand;
+use crate::meta::{ClusterCommand, Command};
 use crate::wire::unregister_controller::{
     UnregisterControllerRequest, UnregisterControllerResponse,
 };
@@ -18,10 +19,10 @@ pub fn handle(call: Call<UnregisterControllerRequest>) -> Reply<UnregisterContro
             ..Default::default()
         });
     }
-    let command = move |_| ClusterCommand::UnregisterController { id };
-    super::answer(call, command, |answer| UnregisterControllerResponse {
-        error_code: super::code_of(&answer),
-        error_message: answer.err().map(|error| error.to_string().into()),
-        ..Default::default()
+    let command = Command::Cluster(ClusterCommand::UnregisterController { id });
+    Reply::later(async move {
+        let outcome = call.node.store.submit(command).await.map_err(ApiError::from);
+        let (error_code, error_message) = error_fields(&outcome);
+        UnregisterControllerResponse { error_code, error_message, ..Default::default() }
     })
 }
