@@ -24,7 +24,7 @@ pub use ids::{
     BrokerId, LeaderEpoch, Millis, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId,
     TopicPartition,
 };
-pub use messages::{quoted, repair_command, shortened, with_causes};
+pub use messages::{host_port, millis, quoted, repair_command, shortened, with_causes};
 pub use parallel::{in_parallel, threads_each};
 pub use properties::{Property, parse_properties};
 pub use protection::Protection;

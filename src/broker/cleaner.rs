@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
-use super::dynamic_config::effective_config;
-use super::node::Node;
 use super::partition::Partition;
 use super::retention;
+use super::storage::Storage;
 use crate::base::{TopicPartition, with_causes};
 use crate::log::{
     CleanError, CleanLimits, DirtyRange, KeyOffsets, Read, ReadError, Replacement, StorageError,
 };
+use crate::meta::effective_config;
 
 /// The longest sleep of a cleaner that waits for its I/O rate; then it checks for a shutdown.
 const MAX_SLEEP: Duration = Duration::from_millis(100);
@@ -35,37 +35,33 @@ struct CleanerState {
 }
 
 /// Starts the cleaners. They end when the broker stops.
-pub fn start(node: &Arc<Node>) {
-    if !node.config.cleaner_enable {
+pub fn start(storage: &Arc<Storage>) {
+    if !storage.config.cleaner_enable {
         return;
     }
-    tokio::spawn(supervise(node.clone()));
+    storage.tasks.spawn(supervise(storage.clone()));
 }
 
-/// Keeps `log.cleaner.threads` cleaners running.
-async fn supervise(node: Arc<Node>) {
+/// Starts cleaners up to `log.cleaner.threads`. Those above a lowered number pause.
+async fn supervise(storage: Arc<Storage>) {
     let shared = Arc::new(CleanerState::default());
-    let mut cleaners: Vec<JoinHandle<()>> = Vec::new();
+    let mut started = 0;
     loop {
-        for number in 0..effective_config(&node.config, &node.image()).cleaner_threads {
-            let start = || tokio::spawn(run(node.clone(), shared.clone(), number));
-            match cleaners.get_mut(number) {
-                Some(cleaner) if cleaner.is_finished() => *cleaner = start(),
-                Some(_) => {}
-                None => cleaners.push(start()),
-            }
+        while started < storage.effective_config().cleaner_threads {
+            storage.tasks.spawn(run(storage.clone(), shared.clone(), started));
+            started += 1;
         }
-        tokio::select! {
-            () = node.stopping.cancelled() => return,
-            () = tokio::time::sleep(CONFIG_INTERVAL) => {}
-        }
+        tokio::time::sleep(CONFIG_INTERVAL).await;
     }
 }
 
 /// Runs one cleaner. The first one also enforces the retention of compacted topics, as in Kafka.
-async fn run(node: Arc<Node>, shared: Arc<CleanerState>, number: usize) {
-    while number < effective_config(&node.config, &node.image()).cleaner_threads {
-        let (worker, all) = (node.clone(), shared.clone());
+async fn run(storage: Arc<Storage>, shared: Arc<CleanerState>, number: usize) {
+    loop {
+        while number >= storage.effective_config().cleaner_threads {
+            tokio::time::sleep(CONFIG_INTERVAL).await;
+        }
+        let (worker, all) = (storage.clone(), shared.clone());
         let round = move || {
             let found = clean_dirtiest(&worker, &all);
             if number == 0 {
@@ -73,28 +69,17 @@ async fn run(node: Arc<Node>, shared: Arc<CleanerState>, number: usize) {
             }
             found
         };
-        let found = tokio::task::spawn_blocking(round).await;
-        let found = found.unwrap_or_else(|error| {
-            tracing::error!(%error, "bug: a cleaner panicked");
-            false
-        });
-        let pause = async {
-            if !found {
-                back_off(&node).await;
-            }
-        };
-        tokio::select! {
-            () = node.stopping.cancelled() => return,
-            () = pause => {}
+        if storage.tasks.blocking(round).await != Some(true) {
+            back_off(&storage).await;
         }
     }
 }
 
 /// Waits for `log.cleaner.backoff.ms`, and follows changes of it.
-async fn back_off(node: &Node) {
+async fn back_off(storage: &Storage) {
     let begun = Instant::now();
     loop {
-        let backoff = effective_config(&node.config, &node.image()).cleaner_backoff_ms;
+        let backoff = storage.effective_config().cleaner_backoff_ms;
         let backoff = Duration::from_millis(u64::try_from(backoff).unwrap_or(0).max(1));
         let left = backoff.saturating_sub(begun.elapsed());
         if left.is_zero() {
@@ -105,10 +90,10 @@ async fn back_off(node: &Node) {
 }
 
 /// Compacts the log with the highest dirty ratio. Returns false if no log is due.
-fn clean_dirtiest(node: &Node, shared: &CleanerState) -> bool {
-    let Some((partition, dirty)) = pick(node, shared) else { return false };
+fn clean_dirtiest(storage: &Storage, shared: &CleanerState) -> bool {
+    let Some((partition, dirty)) = pick(storage, shared) else { return false };
     let dir = partition.dir().clone();
-    let done = clean(node, shared, &partition, &dirty);
+    let done = clean(storage, shared, &partition, &dirty);
     shared.busy.lock().remove(&partition.id);
     match done {
         Ok(()) => true,
@@ -134,13 +119,13 @@ fn clean_dirtiest(node: &Node, shared: &CleanerState) -> bool {
     }
 }
 
-fn pick(node: &Node, shared: &CleanerState) -> Option<(Arc<Partition>, DirtyRange)> {
-    let now = node.now();
+fn pick(storage: &Storage, shared: &CleanerState) -> Option<(Arc<Partition>, DirtyRange)> {
+    let now = storage.now();
     let mut failed = shared.failed.lock();
     failed.retain(|partition| !partition.is_deleted());
     let mut busy = shared.busy.lock();
     let mut best: Option<(Arc<Partition>, DirtyRange)> = None;
-    for partition in node.partitions.online() {
+    for partition in storage.partitions.online() {
         let known = failed.iter().any(|other| Arc::ptr_eq(other, &partition));
         // Records that were copied to a future log before would not be compacted there.
         let pauses = partition.dir().is_offline() || partition.future.lock().is_some();
@@ -170,22 +155,22 @@ fn pick(node: &Node, shared: &CleanerState) -> Option<(Arc<Partition>, DirtyRang
 }
 
 fn clean(
-    node: &Node,
+    storage: &Storage,
     shared: &CleanerState,
     partition: &Arc<Partition>,
     dirty: &DirtyRange,
 ) -> Result<(), CleanError> {
-    let config = effective_config(&node.config, &node.image());
+    let config = storage.effective_config();
     let rate = config.cleaner_bytes_per_second;
     let mut pace = |bytes: u64| {
-        shared.wait_for_rate(bytes as f64 / rate, || node.stopping.is_cancelled());
+        shared.wait_for_rate(bytes as f64 / rate, || storage.tasks.is_stopping());
         let is_moving = partition.future.lock().is_some();
-        !node.stopping.is_cancelled() && !partition.is_deleted() && !is_moving
+        !storage.tasks.is_stopping() && !partition.is_deleted() && !is_moving
     };
     if !check_first(partition, &mut pace)? {
         return Err(CleanError::Stopped);
     }
-    let now = node.now();
+    let now = storage.now();
     let plan = {
         let log = partition.log();
         if partition.is_deleted() {

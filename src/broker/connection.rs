@@ -13,13 +13,15 @@ use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
 use super::authentication::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, Session};
-use super::dispatch::{Dispatched, Origin, PendingResponse, Refusal, dispatch};
+use super::dispatched::{Dispatched, PendingResponse, Refusal};
 use super::in_flight_bytes::{InFlightBytes, ReservedBytes, memory_size};
-use super::node::Node;
+use super::origin::Origin;
 use super::quotas::{Throttle, time_polls};
 use super::request_stats::{self, CloseReason, ParkedRequest, RequestStart, RequestStats};
+use super::server::{Server, Service};
 use super::time_slice::TimeSlice;
 use crate::auth::Principal;
+use crate::base::millis;
 use crate::net::{
     Connection, FileSending, Frame, FrameError, FrameLimits, HandshakeError, PooledBytes,
 };
@@ -93,51 +95,54 @@ struct Shared {
 }
 
 /// Serves a connection until it ends or the broker stops.
-pub async fn serve(node: Arc<Node>, mut connection: Connection, stopping: CancellationToken) {
+pub async fn serve(
+    service: Arc<impl Service>,
+    mut connection: Connection,
+    stopping: CancellationToken,
+) {
+    let server = service.server();
     let peer = connection.peer();
     tracing::debug!(%peer, "connected");
     let login_by = tokio::time::Instant::now() + LOGIN_TIME;
     let secured = tokio::select! {
-        secured = connection.secure(LOGIN_TIME.min(millis(node.config.io_timeout_ms))) => secured,
+        secured = connection.secure(LOGIN_TIME.min(millis(server.config.io_timeout_ms))) => secured,
         () = stopping.cancelled() => return,
     };
     let client = match secured {
         Ok(principal) => principal,
-        Err(error) => return close_unsecured(&node, &connection, &error),
+        Err(error) => return close_unsecured(server, &connection, &error),
     };
     let connection = Arc::new(connection);
-    let (slots, responses) = mpsc::channel(node.config.max_in_flight);
+    let (slots, responses) = mpsc::channel(server.config.max_in_flight);
     let queue = SendQueue { slots, shared: Arc::default() };
     let sender =
-        tokio::spawn(send(node.clone(), connection.clone(), responses, queue.shared.clone()));
-    receive(&node, &connection, client, login_by, queue, &stopping).await;
-    if let Some(controller) = &node.controller {
-        controller.disconnected(peer);
-    }
+        tokio::spawn(send(service.clone(), connection.clone(), responses, queue.shared.clone()));
+    receive(&service, &connection, client, login_by, queue, &stopping).await;
+    service.disconnected(peer);
     // Requests that were read still get their responses.
     let _ = sender.await;
     tracing::debug!(%peer, "disconnected");
 }
 
 async fn receive(
-    node: &Arc<Node>,
+    service: &Arc<impl Service>,
     connection: &Connection,
     client: Principal,
     login_by: tokio::time::Instant,
     queue: SendQueue,
     stopping: &CancellationToken,
 ) {
-    let config = &node.config;
+    let (server, config) = (service.server(), &service.server().config);
     let (peer, connected) = (connection.peer(), Instant::now());
     let mut limits = FrameLimits {
         last_frame: 0,
         max_bytes: config.request_max_bytes,
         idle: u64::try_from(config.idle_ms).ok().map(Duration::from_millis),
         timeout: millis(config.io_timeout_ms),
-        memory: &node.request_memory,
+        memory: &server.request_memory,
     };
-    let has_quotas = !node.has_controller_at(connection.listener());
-    let accounts = BrokerAccounts::new(node, connection.listener());
+    let is_for_controller = server.is_for_controller(connection.listener());
+    let accounts = BrokerAccounts::new(server, connection.listener());
     let mut session = Session::new(accounts.sasl.clone(), client);
     let in_flight = InFlightBytes::new(config.max_in_flight_bytes);
     let mut buffer = BytesMut::new();
@@ -149,12 +154,12 @@ async fn receive(
             in_flight.below_limit().await;
             let slot = queue.slots.reserve().await.ok()?;
             if let Some(throttle) = queue.shared.throttle.get() {
-                throttle.resumed(&node.quotas).await;
+                throttle.resumed(&server.quotas).await;
             }
             let frame = connection.read_frame(&mut buffer, limits).await;
             // An earlier response may have come meanwhile, and with it a pause.
             if let Some(throttle) = queue.shared.throttle.get() {
-                throttle.resumed(&node.quotas).await;
+                throttle.resumed(&server.quotas).await;
             }
             Some((slot, frame))
         };
@@ -163,14 +168,14 @@ async fn receive(
             () = stopping.cancelled() => None,
             () = queue.slots.closed() => None,
             () = async { tokio::time::sleep_until(login_by).await }, if session.awaits_login() => {
-                return close_refused(node, connection, &LoginError::Late.into());
+                return close_refused(server, connection, &LoginError::Late.into());
             }
         };
         let Some((slot, read)) = next else { return };
         let frame = match read {
             Ok(Some(frame)) => frame,
-            Ok(None) => return node.request_stats.count_closed(CloseReason::ByPeer),
-            Err(error) => return close_unreadable(node, connection, &error),
+            Ok(None) => return server.request_stats.count_closed(CloseReason::ByPeer),
+            Err(error) => return close_unreadable(server, connection, &error),
         };
         if buffer.is_empty() {
             buffer = BytesMut::new();
@@ -180,33 +185,35 @@ async fn receive(
         limits.last_frame = length;
         let start = RequestStats::start_request(&bytes);
         slice.yield_if_over(start.at).await;
-        let mut admitted = session.admit(&bytes, &accounts, start.at, || nonce(node));
+        let mut admitted = session.admit(&bytes, &accounts, start.at, || nonce(server));
         if let Err(LoginError::KeysOutdated) = admitted {
             tokio::select! {
                 () = accounts.refresh_keys() => {}
                 () = stopping.cancelled() => return,
             }
-            admitted = session.admit(&bytes, &accounts, start.at, || nonce(node));
+            admitted = session.admit(&bytes, &accounts, start.at, || nonce(server));
         }
         let (dispatched, duration) = match admitted {
             Ok(Admitted::Request(principal)) => {
-                let throttle = (has_quotas && node.quotas.is_active() && !session.awaits_login())
-                    .then(|| queue.shared.throttle.get_or_init(Arc::default).clone());
+                let throttle =
+                    (!is_for_controller && server.quotas.is_active() && !session.awaits_login())
+                        .then(|| queue.shared.throttle.get_or_init(Arc::default).clone());
                 let origin = Origin {
                     peer,
                     connected,
                     listener: connection.listener().clone(),
+                    is_for_controller,
                     principal,
                     proof: session.proof(),
                     offloaded: is_heavy(&bytes),
                     throttle,
                 };
-                serve_request(node, origin, start, bytes).await
+                serve_request(service, origin, start, bytes).await
             }
             Ok(Admitted::Answered(answer)) => (Ok(Dispatched::Ready(answer)), start.at.elapsed()),
             Ok(Admitted::Failed { answer, code, reason }) => {
-                node.request_stats.count_error(SaslAuthenticateRequest::API.key, code.to_wire());
-                log_refused_login(node, connection, &reason);
+                server.request_stats.count_error(SaslAuthenticateRequest::API.key, code.to_wire());
+                log_refused_login(server, connection, &reason);
                 // Slows down guessing.
                 let delay = accounts.sasl.as_ref().map_or(Duration::ZERO, |it| it.failure_delay);
                 tokio::select! {
@@ -217,26 +224,26 @@ async fn receive(
                 slot.send(QueuedResponse::Ready(Box::new(reserve(&in_flight, answer))));
                 return;
             }
-            Err(error) => return close_refused(node, connection, &error.into()),
+            Err(error) => return close_refused(server, connection, &error.into()),
         };
         match dispatched {
             Ok(Dispatched::Ready(mut chunks)) => {
                 let length = request_stats::length(&chunks);
-                node.request_stats.count_answered(start, duration, length);
+                server.request_stats.count_answered(start, duration, length);
                 // With an empty queue the response is sent from here, without waking the sender.
                 if queue.shared.unsent.load(Ordering::Acquire) == 0
                     && let Err(error) = connection.send_at_once(&mut chunks)
                 {
-                    return close_unsent(node, connection, &error);
+                    return close_unsent(server, connection, &error);
                 }
                 if !chunks.is_empty() {
                     queue.shared.unsent.fetch_add(1, Ordering::AcqRel);
                     slot.send(QueuedResponse::Ready(Box::new(reserve(&in_flight, chunks))));
                 }
             }
-            Ok(Dispatched::Silent) => node.request_stats.count_answered(start, duration, 0),
+            Ok(Dispatched::Silent) => server.request_stats.count_answered(start, duration, 0),
             Ok(Dispatched::Later(response)) => {
-                let parked = node.request_stats.park(start);
+                let parked = server.request_stats.park(start);
                 let _memory = (in_flight.reserve(length), memory);
                 let pending =
                     PendingRequest { response, in_flight: in_flight.clone(), parked, _memory };
@@ -249,7 +256,7 @@ async fn receive(
             Ok(Dispatched::Offload(_) | Dispatched::Blocked(_)) => {
                 unreachable!("serve_request runs them to their end")
             }
-            Err(refusal) => return close_refused(node, connection, &refusal),
+            Err(refusal) => return close_refused(server, connection, &refusal),
         }
     }
 }
@@ -257,39 +264,31 @@ async fn receive(
 /// Dispatches one request, runs its heavy parts in the pool, and waits for other brokers that it needs
 /// first. The connection's next request waits for this. Also returns the duration.
 async fn serve_request(
-    node: &Arc<Node>,
+    service: &Arc<impl Service>,
     origin: Origin,
     start: RequestStart,
     bytes: bytes::Bytes,
 ) -> (Result<Dispatched, Refusal>, Duration) {
-    let mut dispatched = if origin.offloaded {
-        let served = node.clone();
-        Ok(Dispatched::Offload(Box::new(move || dispatch(&served, origin, bytes))))
+    let dispatched = if origin.offloaded {
+        let service = service.clone();
+        Ok(Dispatched::Offload(Box::new(move || service.dispatch(origin, bytes))))
     } else {
-        dispatch(node, origin, bytes)
+        service.dispatch(origin, bytes)
     };
-    loop {
-        dispatched = match dispatched {
-            Ok(Dispatched::Offload(job)) => {
-                node.heavy_pool.run(job).await.unwrap_or(Err(Refusal::Stopped))
-            }
-            Ok(Dispatched::Blocked(request)) => request.await,
-            served => return (served, start.at.elapsed()),
-        };
-    }
+    (service.server().heavy_pool.advance(dispatched).await, start.at.elapsed())
 }
 
 /// Random bytes for a login.
-fn nonce(node: &Node) -> [u8; 18] {
+fn nonce(server: &Server) -> [u8; 18] {
     let mut nonce = [0; 18];
-    node.os.entropy.fill(&mut nonce);
+    server.os.entropy.fill(&mut nonce);
     nonce
 }
 
-fn log_refused_login(node: &Node, connection: &Connection, reason: &str) {
-    node.request_stats.count_closed(CloseReason::Refused);
+fn log_refused_login(server: &Server, connection: &Connection, reason: &str) {
+    server.request_stats.count_closed(CloseReason::Refused);
     let (peer, listener) = (connection.peer(), connection.listener().as_str());
-    if let Some(suppressed) = node.log_limiter.allow() {
+    if let Some(suppressed) = server.log_limiter.allow() {
         tracing::info!(%peer, listener, reason, suppressed, "login refused");
     }
 }
@@ -314,8 +313,8 @@ fn finish_in_task(pending: PendingRequest, peer: SocketAddr) -> oneshot::Receive
     receiver
 }
 
-fn close_unsecured(node: &Node, connection: &Connection, error: &HandshakeError) {
-    node.request_stats.count_closed(match error {
+fn close_unsecured(server: &Server, connection: &Connection, error: &HandshakeError) {
+    server.request_stats.count_closed(match error {
         HandshakeError::Closed | HandshakeError::Socket(_) => CloseReason::Lost,
         HandshakeError::Slow => CloseReason::Slow,
         _ => CloseReason::Refused,
@@ -325,15 +324,15 @@ fn close_unsecured(node: &Node, connection: &Connection, error: &HandshakeError)
         // As health checks do.
         HandshakeError::Closed => tracing::debug!(%peer, listener, %error, "connection closed"),
         error => {
-            if let Some(suppressed) = node.log_limiter.allow() {
+            if let Some(suppressed) = server.log_limiter.allow() {
                 tracing::info!(%peer, listener, %error, suppressed, "connection closed");
             }
         }
     }
 }
 
-fn close_unreadable(node: &Node, connection: &Connection, error: &FrameError) {
-    node.request_stats.count_closed(error.into());
+fn close_unreadable(server: &Server, connection: &Connection, error: &FrameError) {
+    server.request_stats.count_closed(error.into());
     let (peer, listener) = (connection.peer(), connection.listener().as_str());
     match error {
         // Many well-behaved clients end like this.
@@ -341,28 +340,29 @@ fn close_unreadable(node: &Node, connection: &Connection, error: &FrameError) {
             tracing::debug!(%peer, %error, "connection closed")
         }
         error => {
-            if let Some(suppressed) = node.log_limiter.allow() {
+            if let Some(suppressed) = server.log_limiter.allow() {
                 tracing::info!(%peer, listener, %error, suppressed, "connection closed");
             }
         }
     }
 }
 
-fn close_refused(node: &Node, connection: &Connection, refusal: &Refusal) {
-    node.request_stats.count_closed(CloseReason::Refused);
-    if let Some(suppressed) = node.log_limiter.allow() {
+fn close_refused(server: &Server, connection: &Connection, refusal: &Refusal) {
+    server.request_stats.count_closed(CloseReason::Refused);
+    if let Some(suppressed) = server.log_limiter.allow() {
         tracing::info!(peer = %connection.peer(), error = %refusal, suppressed, "connection closed");
     }
 }
 
 async fn send(
-    node: Arc<Node>,
+    service: Arc<impl Service>,
     connection: Arc<Connection>,
     mut responses: mpsc::Receiver<QueuedResponse>,
     shared: Arc<Shared>,
 ) {
-    let files = if node.config.sendfile { FileSending::Sendfile } else { FileSending::Copy };
-    let timeout = millis(node.config.io_timeout_ms);
+    let server = service.server();
+    let files = if server.config.sendfile { FileSending::Sendfile } else { FileSending::Copy };
+    let timeout = millis(server.config.io_timeout_ms);
     while let Some(queued) = responses.recv().await {
         let response = match queued {
             QueuedResponse::Ready(response) => Some(*response),
@@ -375,20 +375,20 @@ async fn send(
             None => sending.await,
             Some(throttle) => {
                 let (sent, took) = time_polls(sending).await;
-                throttle.count_sending(&node.quotas, took);
+                throttle.count_sending(&server.quotas, took);
                 sent
             }
         };
         if let Err(error) = sent {
-            return close_unsent(&node, &connection, &error);
+            return close_unsent(server, &connection, &error);
         }
         shared.unsent.fetch_sub(1, Ordering::AcqRel);
     }
 }
 
-fn close_unsent(node: &Node, connection: &Connection, error: &std::io::Error) {
+fn close_unsent(server: &Server, connection: &Connection, error: &std::io::Error) {
     let is_slow = error.kind() == ErrorKind::TimedOut;
-    node.request_stats.count_closed(if is_slow { CloseReason::Slow } else { CloseReason::Lost });
+    server.request_stats.count_closed(if is_slow { CloseReason::Slow } else { CloseReason::Lost });
     let peer = connection.peer();
     match error.kind() {
         // A client that has its data often leaves without waiting for its last response.
@@ -396,13 +396,9 @@ fn close_unsent(node: &Node, connection: &Connection, error: &std::io::Error) {
             tracing::debug!(%peer, %error, "the client left before its response");
         }
         _ => {
-            if let Some(suppressed) = node.log_limiter.allow() {
+            if let Some(suppressed) = server.log_limiter.allow() {
                 tracing::info!(%peer, %error, suppressed, "connection closed: cannot send a response");
             }
         }
     }
-}
-
-fn millis(count: i64) -> Duration {
-    Duration::from_millis(u64::try_from(count).unwrap_or(0))
 }

@@ -4,10 +4,9 @@
 use std::sync::Arc;
 
 use super::id_partitioner::IdPartitioner;
-use super::node::Node;
 use super::partition::Partition;
 use crate::base::{ErrorCode, Offset, PartitionIndex, TopicPartition};
-use crate::config::BrokerConfig;
+use crate::config::{BrokerConfig, Topology};
 use crate::log::ReadError;
 use crate::meta::{Image, NewTopic};
 use crate::quorum::SubmitError;
@@ -69,23 +68,7 @@ impl CoordinatorTopic {
         (record.leader >= 0).then_some(record.leader)
     }
 
-    /// Creates the topic unless it exists.
-    ///
-    /// # Errors
-    /// Those of the metadata store.
-    pub async fn create(self, node: &Arc<Node>) -> Result<(), SubmitError> {
-        if node.partitions.topic(self.name()).is_some() {
-            return Ok(());
-        }
-        match node.create_topic(self.topic_spec(&node.config, &node.image())).await {
-            Err(SubmitError::Refused(refused)) if refused.code == ErrorCode::TopicAlreadyExists => {
-                Ok(())
-            }
-            done => done.map(drop),
-        }
-    }
-
-    fn topic_spec(self, config: &BrokerConfig, image: &Image) -> NewTopic {
+    pub fn topic_spec(self, config: &BrokerConfig, image: &Image) -> NewTopic {
         let (partitions, segment_bytes, replicas) = match self {
             CoordinatorTopic::Offsets => (
                 config.offsets_partitions,
@@ -106,7 +89,7 @@ impl CoordinatorTopic {
         let brokers = image.brokers().filter(|broker| !broker.fenced).take(MOST_REPLICAS);
         let brokers = brokers.count() as i16;
         let mut replication_factor = 1;
-        if config.cluster.is_some() || brokers > 1 {
+        if config.topology() == Topology::BrokerOnly || brokers > 1 {
             replication_factor = replicas.unwrap_or(brokers);
             if self == CoordinatorTopic::Transactions {
                 let min = config.transactions_min_isr.unwrap_or(MIN_ISR);

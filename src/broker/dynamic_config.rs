@@ -1,50 +1,23 @@
-//! Effective configs. Values that were set on all brokers at run time override the config file, and
-//! values set on this broker override those (KIP-226).
+//! Tells the operator about configs that a node stores or reads, but cannot follow.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::node::Node;
+use super::storage::Storage;
 use crate::config::{
-    BrokerConfig, ConsumerGroupConfig, IgnoredProtections, TopicConfig, topic_key,
+    BrokerConfig, ConsumerGroupConfig, IgnoredProtections, TopicConfig, Topology, topic_key,
 };
-use crate::meta::UNCLEAN_ELECTIONS;
-use crate::meta::{ConfigResource, Image, ResourceKind};
+use crate::meta::{ConfigResource, Image, ResourceKind, UNCLEAN_ELECTIONS};
 use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
-
-/// The protocol's resource type for groups.
-pub const GROUP: i8 = ResourceKind::Group as i8;
-
-/// The broker's config, including the values set at run time.
-pub fn effective_config<'a>(config: &'a BrokerConfig, image: &Image) -> Cow<'a, BrokerConfig> {
-    let mut effective = Cow::Borrowed(config);
-    for (key, value) in image.broker_configs(config.node_id) {
-        // An invalid value leaves the one before it.
-        let _ = effective.to_mut().set_dynamic(key, value);
-    }
-    effective
-}
-
-/// Whether the broker verifies a transaction with its coordinator before its first append to a
-/// partition.
-pub fn verifies_transactions(config: &BrokerConfig, image: &Image) -> bool {
-    let set = image.broker_configs(config.node_id);
-    let set = set.filter(|(key, _)| *key == "transaction.partition.verification.enable").last();
-    match set.map(|(_, value)| value.trim().to_ascii_lowercase()).as_deref() {
-        Some("true") => true,
-        Some("false") => false,
-        _ => config.transaction_verification,
-    }
-}
 
 /// Warns of settings in the node's file that count only as configs of the whole cluster, because the
 /// controllers and all brokers must agree on them.
-pub fn log_overruled_configs(node: &Node) {
-    if node.cluster.is_none() && node.controller.is_none() {
+pub fn log_overruled_configs(storage: &Storage) {
+    if storage.config.topology() == Topology::Standalone {
         return;
     }
-    let (config, image) = (&node.config, node.image());
+    let (config, image) = (&storage.config, storage.image());
     let of_cluster = |key: &str| image.configs(&ConfigResource::broker(""))?.get(key).cloned();
     let warn = |key: &str, own: &str, used: &str| {
         if !own.eq_ignore_ascii_case(used.trim()) {
@@ -68,12 +41,12 @@ pub fn log_overruled_configs(node: &Node) {
 ///
 /// # Errors
 /// The settings that the node would ignore.
-pub fn check_protections(node: &Arc<Node>) -> Result<(), IgnoredProtections> {
-    let (config, store) = (node.config.clone(), node.store.clone());
+pub fn check_protections(storage: &Storage) -> Result<(), IgnoredProtections> {
+    let (config, store) = (storage.config.clone(), storage.store.clone());
     let mut changes = store.changes();
     let check = move || config.check_stored(store.image().broker_configs(config.node_id));
     check()?;
-    tokio::spawn(node.stopping.clone().run_until_cancelled_owned(async move {
+    storage.tasks.spawn(async move {
         let mut last = Ok(());
         while changes.changed().await.is_ok() {
             let checked = check();
@@ -84,30 +57,8 @@ pub fn check_protections(node: &Arc<Node>) -> Result<(), IgnoredProtections> {
             }
             last = checked;
         }
-    }));
+    });
     Ok(())
-}
-
-/// Applies the connection limits that were set at run time, as far as the file descriptors suffice.
-pub fn apply_connection_limits(node: &Node) {
-    let effective = effective_config(&node.config, &node.image());
-    let configured =
-        DescriptorLimits { connections: effective.max_connections, files: effective.open_files };
-    let connections = split_descriptors(raise_descriptor_limit(), configured).connections;
-    node.connection_limits.set(connections, effective.max_connections_per_ip);
-    node.connection_rates.set_limits(&effective);
-}
-
-/// The configs of a consumer group: its own within the broker's bounds, else the broker's.
-pub fn group_config(config: &BrokerConfig, image: &Image, group: &str) -> ConsumerGroupConfig {
-    let resource = ConfigResource::group(group);
-    match image.configs(&resource) {
-        Some(overrides) => config.consumer_group(overrides),
-        None => ConsumerGroupConfig {
-            session_timeout_ms: config.consumer_session_ms,
-            heartbeat_interval_ms: config.consumer_heartbeat_ms,
-        },
-    }
 }
 
 /// Logs the run-time configs of brokers that klog ignores: on one line, and without values, because

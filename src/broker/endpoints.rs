@@ -51,6 +51,31 @@ pub fn is_unspecified(host: &str) -> bool {
     matches!(host, "" | "0.0.0.0" | "::")
 }
 
+/// The address at which other nodes find this one. `bound` is the address of the first controllers'
+/// listener.
+pub fn controller_endpoint(config: &BrokerConfig, bound: SocketAddr) -> Option<BrokerEndpoint> {
+    let listener = config.controller_sockets.first()?;
+    let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
+    let at = advertised.unwrap_or(listener);
+    Some(BrokerEndpoint {
+        name: listener.name.as_str().into(),
+        host: controller_host(config, listener).into(),
+        port: if at.port == 0 { bound.port() } else { at.port },
+        ..Default::default()
+    })
+}
+
+/// The host under which other nodes know a listener for controllers.
+pub fn controller_host<'a>(config: &'a BrokerConfig, listener: &'a Address) -> &'a str {
+    let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
+    let as_voter = config.quorum.voters.iter().filter(|(id, ..)| *id == config.node_id);
+    let for_clients = config.advertised_listeners.iter().map(|at| &at.host);
+    let own = [&advertised.unwrap_or(listener).host].into_iter();
+    let mut hosts = own.chain(as_voter.map(|(_, host, _)| host)).chain(for_clients);
+    // Without an address to advertise, only nodes on this machine find the controller.
+    hosts.find(|host| !is_unspecified(host)).map_or("localhost", |host| host)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -10,7 +10,7 @@ use crate::base::Offset;
 
 /// The durable end of a log, and the requests that wait for more.
 #[derive(Debug)]
-pub struct GroupCommit {
+pub struct FlushBatcher {
     durable: AtomicI64,
     /// The highest offset that a request waits for.
     wanted: AtomicI64,
@@ -23,10 +23,10 @@ pub struct GroupCommit {
     done: Notify,
 }
 
-impl GroupCommit {
+impl FlushBatcher {
     /// Starts with a log that is on disk up to `durable`.
-    pub fn new(durable: Offset) -> GroupCommit {
-        GroupCommit {
+    pub fn new(durable: Offset) -> FlushBatcher {
+        FlushBatcher {
             durable: AtomicI64::new(durable.get()),
             wanted: AtomicI64::new(durable.get()),
             running: AtomicBool::new(false),
@@ -48,7 +48,7 @@ impl GroupCommit {
 
     /// Waits until the log is on disk up to `up_to`. The records must be in the log already.
     /// Returns false if a flush did not get that far. `start_flush` has to make another thread call
-    /// [`GroupCommit::run`].
+    /// [`FlushBatcher::run`].
     pub async fn wait(&self, up_to: Offset, start_flush: impl Fn()) -> bool {
         self.wanted.fetch_max(up_to.get(), Ordering::SeqCst);
         // These flushes may have started before the append.
@@ -72,7 +72,7 @@ impl GroupCommit {
     }
 
     /// Flushes as long as requests wait. Blocking. `flush` flushes the log and calls
-    /// [`GroupCommit::note`].
+    /// [`FlushBatcher::note`].
     pub fn run(&self, flush: impl Fn()) {
         loop {
             let before = self.durable.load(Ordering::SeqCst);
@@ -92,7 +92,7 @@ impl GroupCommit {
 
 /// A running flush. Its end wakes all waiting requests, also after a panic.
 struct Flush<'a> {
-    commit: &'a GroupCommit,
+    commit: &'a FlushBatcher,
     number: u64,
 }
 

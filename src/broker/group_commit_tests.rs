@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::task::{Context, Poll, Waker};
 
-use super::GroupCommit;
+use super::FlushBatcher;
 use crate::base::Offset;
 
 /// Counts the requested flushes; the test runs them.
@@ -18,7 +18,7 @@ struct ManualFlushes {
 type Wait<'a> = Pin<Box<dyn Future<Output = bool> + 'a>>;
 
 impl ManualFlushes {
-    fn wait<'a>(&'a self, commit: &'a GroupCommit, up_to: i64) -> Wait<'a> {
+    fn wait<'a>(&'a self, commit: &'a FlushBatcher, up_to: i64) -> Wait<'a> {
         let start_flush = || {
             self.requested.fetch_add(1, Ordering::SeqCst);
         };
@@ -36,8 +36,8 @@ fn poll(wait: &mut Wait<'_>) -> Poll<bool> {
     pin!(wait).poll(&mut Context::from_waker(Waker::noop()))
 }
 
-fn commit() -> GroupCommit {
-    GroupCommit::new(Offset::ZERO)
+fn commit() -> FlushBatcher {
+    FlushBatcher::new(Offset::ZERO)
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn request_during_a_flush_is_served_by_the_next_flush() {
 
 #[test]
 fn durable_offset_needs_no_flush() {
-    let commit = GroupCommit::new(Offset::new(7));
+    let commit = FlushBatcher::new(Offset::new(7));
     let mut wait: Wait<'_> = Box::pin(commit.wait(Offset::new(7), || panic!("no flush is needed")));
     assert_eq!(poll(&mut wait), Poll::Ready(true));
 }
@@ -116,7 +116,7 @@ async fn concurrent_appends_share_flushes() {
     struct Log {
         end: AtomicI64,
         flushes: AtomicUsize,
-        commit: GroupCommit,
+        commit: FlushBatcher,
     }
     let log =
         Arc::new(Log { end: AtomicI64::new(0), flushes: AtomicUsize::new(0), commit: commit() });

@@ -7,53 +7,15 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 
-use super::coordinator_context::Durable;
+use super::coordinator_topic::{CoordinatorTopic, LoadError, read_all};
 use super::id_partitioner::IdPartitioner;
+use super::leadership::{Durable, Leadership};
 use super::partition::Partition;
+use super::partitions::Slot;
+use super::storage::Storage;
 use super::unacknowledged::Unacknowledged;
-use crate::base::{ErrorCode, LeaderEpoch};
-
-/// This broker's leadership of a partition, in one leader epoch. A coordinator's decisions hold only
-/// in the epoch in which it made them.
-#[derive(Clone, Debug)]
-pub struct Leadership {
-    pub partition: Arc<Partition>,
-    pub epoch: LeaderEpoch,
-}
-
-impl Leadership {
-    /// The present leadership; `None` if this broker does not lead the partition.
-    pub fn of(partition: &Arc<Partition>) -> Option<Leadership> {
-        let epoch = partition.replica().leader()?.epoch();
-        Some(Leadership { partition: partition.clone(), epoch })
-    }
-
-    pub fn index(&self) -> i32 {
-        self.partition.id.partition.get()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        let log = self.partition.log();
-        log.start() == log.end()
-    }
-
-    /// The records that an answer with the partition's state has to wait for: those above the high
-    /// watermark may be lost.
-    pub fn until_committed(&self) -> Durable {
-        let replica = self.partition.replica();
-        let up_to = replica.log.end();
-        let leads = replica.leader().is_some_and(|leader| leader.epoch() == self.epoch);
-        if leads && replica.log.high_watermark() >= up_to {
-            return None;
-        }
-        let (partition, epoch) = (self.partition.clone(), self.epoch);
-        Some(Unacknowledged { partition, up_to, epoch, flush: false, replicate: true })
-    }
-
-    fn is(&self, other: &Leadership) -> bool {
-        Arc::ptr_eq(&self.partition, &other.partition) && self.epoch == other.epoch
-    }
-}
+use crate::base::{ErrorCode, LeaderEpoch, with_causes};
+use crate::record::Batch;
 
 /// The partitions of a coordinator's topic as they are now.
 #[derive(Debug, Default)]
@@ -63,6 +25,30 @@ pub struct PartitionsNow {
     pub led: Vec<Leadership>,
     /// Partitions that this broker should lead, but cannot open.
     pub offline: Vec<i32>,
+}
+
+impl PartitionsNow {
+    /// The partitions of a coordinator's topic that this broker leads now.
+    pub fn of(storage: &Storage, topic: CoordinatorTopic) -> PartitionsNow {
+        let mut now = PartitionsNow::default();
+        let Some(logs) = storage.partitions.topic(topic.name()) else { return now };
+        let image = storage.image();
+        let records = image.topic_by_id(logs.id).map_or(&[][..], |topic| &topic.partitions);
+        now.count = logs.slots.len();
+        for (index, slot) in (0..).zip(&logs.slots) {
+            match slot {
+                Slot::Online(partition) => now.led.extend(Leadership::of(partition)),
+                Slot::Remote => {}
+                Slot::Offline(_) => {
+                    let record = records.iter().find(|record| record.partition_id == index);
+                    if record.is_some_and(|record| record.leader == storage.config.node_id) {
+                        now.offline.push(index);
+                    }
+                }
+            }
+        }
+        now
+    }
 }
 
 #[derive(Debug)]
@@ -125,6 +111,29 @@ impl<S> LedPartitions<S> {
         // Answers parked requests, so without the lock.
         drop(before);
         to_load
+    }
+
+    /// Passes each batch of a partition to `replay`, up to the log end offset. Returns false if that
+    /// fails, or if the leadership is not the newest one any more. Blocking.
+    pub fn replay<E: std::error::Error + 'static>(
+        &self,
+        leadership: &Leadership,
+        mut replay: impl FnMut(&Batch) -> Result<(), LoadError<E>>,
+    ) -> bool {
+        let read = read_all(&leadership.partition, |batch| match self.is_current(leadership) {
+            true => replay(batch),
+            false => Err(LoadError::Superseded),
+        });
+        if let Err(error) = &read
+            && self.loaded(leadership, Err(ErrorCode::CoordinatorNotAvailable))
+        {
+            tracing::error!(
+                partition = %leadership.partition.id,
+                error = %with_causes(error),
+                "cannot load this partition; its groups or transactions are unavailable until it is repaired"
+            );
+        }
+        read.is_ok()
     }
 
     /// Marks a loaded partition as loading again.

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::controller;
-use super::node::Node;
+use super::endpoints::controller_host;
 use crate::auth::PrincipalRules;
 use crate::base::{Millis, utc_time};
 use crate::config::{BrokerConfig, Listener as Address, SecurityProtocol};
@@ -145,7 +144,7 @@ fn settings(
 /// The host under which clients and other nodes know a listener.
 pub fn advertised_host(config: &BrokerConfig, listener: &Address) -> String {
     if config.controller_listeners.contains(&listener.name) {
-        return controller::advertised_host(config, listener).to_owned();
+        return controller_host(config, listener).to_owned();
     }
     let advertised = match &*config.advertised_listeners {
         [only] if config.listeners.len() == 1 => only,
@@ -172,24 +171,10 @@ impl SecuredListener {
         }
     }
 
-    fn warn_of_expiry(&self, now: Millis) {
-        let certificate = self.tls.certificate();
-        let days = certificate.days_left(now);
-        if days < WARNING_DAYS {
-            tracing::warn!(
-                listener = self.name,
-                "the certificate of {} expires in {days:.0} days, at {}; klog notices by itself when its file is replaced",
-                certificate.subject,
-                utc_time(certificate.valid_until)
-            );
-        }
-    }
-}
-
-/// Uses renewed certificates for new connections.
-pub fn reload(node: &Arc<Node>) {
-    for SecuredListener { name, tls } in &node.secured_listeners {
-        match tls.reload(node.now()) {
+    /// Uses renewed certificates for new connections.
+    pub fn reload(&self, now: Millis) {
+        let SecuredListener { name, tls } = self;
+        match tls.reload(now) {
             Ok(false) => {}
             Ok(true) => {
                 let certificate = tls.certificate();
@@ -206,9 +191,17 @@ pub fn reload(node: &Arc<Node>) {
             ),
         }
     }
-}
 
-/// Reports certificates that will expire.
-pub fn report_expiry(node: &Arc<Node>) {
-    node.secured_listeners.iter().for_each(|listener| listener.warn_of_expiry(node.now()));
+    pub fn warn_of_expiry(&self, now: Millis) {
+        let certificate = self.tls.certificate();
+        let days = certificate.days_left(now);
+        if days < WARNING_DAYS {
+            tracing::warn!(
+                listener = self.name,
+                "the certificate of {} expires in {days:.0} days, at {}; klog notices by itself when its file is replaced",
+                certificate.subject,
+                utc_time(certificate.valid_until)
+            );
+        }
+    }
 }

@@ -4,10 +4,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::background::SYNC_WHOLE_DIR_AT;
-use super::controller::{IdentityError, QuorumPlace};
+use super::arrival::IdentityError;
+use super::quorum_place::QuorumMembership;
 use super::start_error::StartError;
 use super::takeover;
+use super::upkeep::SYNC_WHOLE_DIR_AT;
 use crate::base::{BrokerId, TopicId, with_causes};
 use crate::config::BrokerConfig;
 use crate::log::file_names::METADATA_COMMITTED;
@@ -45,7 +46,7 @@ pub fn open(
     config: &BrokerConfig,
     os: &Os,
     joined: Option<&str>,
-    place: Option<&QuorumPlace>,
+    place: Option<&QuorumMembership>,
     old: Option<OldCluster>,
 ) -> Result<OpenedDirs, StartError> {
     let metadata_dir = config.metadata_dir().to_owned();
@@ -54,7 +55,7 @@ pub fn open(
     let (locked, unopened_dirs) = lock(config, os, separate, required)?;
     // Only the metadata log of a node without other controllers cannot come from them, or from
     // ZooKeeper.
-    let is_alone = place.is_some_and(QuorumPlace::is_on_its_own) && old.is_none();
+    let is_alone = place.is_some_and(QuorumMembership::is_on_its_own) && old.is_none();
     let joined = joined.or(old.as_ref().map(|old| old.id.as_str())).map(str::to_owned);
     let taken_over = match old {
         Some(old) => takeover::write(os, config, locked.iter().map(|(dir, _)| &**dir), old),

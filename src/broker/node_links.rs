@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::authentication::{mechanism, node_tokens};
 use super::listener_tls::tls_settings;
 use crate::auth::{SaslCredentials, SaslMechanism, parse_jaas};
-use crate::config::{BrokerConfig, ConfigError, SecurityProtocol};
+use crate::config::{BrokerConfig, ConfigError, SecurityProtocol, Topology};
 use crate::net::{ConnectionSettings, Security, Tls};
 
 const JAAS: &str = "sasl.jaas.config";
@@ -38,7 +38,7 @@ impl NodeLinks {
             lost_after: Some(LOST_AFTER),
             ..ConnectionSettings::default()
         };
-        if config.cluster.is_none() && config.controller_sockets.is_empty() {
+        if config.topology() == Topology::Standalone {
             return Ok(NodeLinks { brokers: plain.clone(), controllers: plain });
         }
         let of = |listener: Option<(&str, SecurityProtocol)>, mechanism_key: &str| {

@@ -10,8 +10,8 @@ use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 
 use super::commit_waits::CommitWaits;
 use super::damaged_segment::DamagedSegments;
-use super::dir_moves::FutureLog;
-use super::group_commit::GroupCommit;
+use super::future_log::FutureLog;
+use super::group_commit::FlushBatcher;
 use super::parked_fetches::{ParkedFetches, Waiter, WakeOn};
 use crate::base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
 use crate::log::{self, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
@@ -39,7 +39,7 @@ pub struct Partition {
     waits_for_commit: Mutex<ParkedFetches>,
     waits_for_follower: Mutex<ParkedFetches>,
     commit_waits: CommitWaits,
-    flushes: GroupCommit,
+    flushes: FlushBatcher,
     /// The time of the oldest append that is not flushed.
     dirty_since: Mutex<Option<Instant>>,
     /// Whether the partition is on the node's list of partitions to flush.
@@ -61,7 +61,7 @@ impl Partition {
             topic_id,
             dir: ArcSwap::new(dir),
             future: Mutex::default(),
-            flushes: GroupCommit::new(log.recovery_point()),
+            flushes: FlushBatcher::new(log.recovery_point()),
             replica: Mutex::new(Replica::new(broker, log)),
             leader_epoch: AtomicI32::new(0),
             leads: AtomicBool::new(false),
@@ -182,13 +182,7 @@ impl Partition {
     /// Wakes the fetches of consumers, and answers the producers whose records are committed. Call
     /// this with the replica's lock, after its high watermark rose.
     pub fn high_watermark_rose(&self, replica: &Replica) {
-        let outcome = || match replica.require_min_isr() {
-            Err(AppendError::NotEnoughReplicas { .. }) => {
-                Err(AppendError::NotEnoughReplicasAfterAppend)
-            }
-            done => done,
-        };
-        self.commit_waits.committed(replica.log.high_watermark(), outcome);
+        self.commit_waits.committed(replica.log.high_watermark(), || replica.acknowledgement());
         self.waits_for_commit.lock().wake();
     }
 
@@ -221,9 +215,7 @@ impl Partition {
             if replica.log.high_watermark() >= up_to {
                 return Ok(());
             }
-            if replica.require_min_isr().is_err() {
-                return Err(AppendError::NotEnoughReplicasAfterAppend);
-            }
+            replica.acknowledgement()?;
             self.commit_waits.add(up_to)
         };
         outcome.await.unwrap_or(Err(AppendError::NotLeader))

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::node::Node;
 use crate::base::with_causes;
+use crate::config::Topology;
 use crate::quorum::ControllerStore;
 use crate::zookeeper::{Ensemble, Projection, ProjectionError};
 
@@ -18,13 +19,10 @@ pub fn start(node: &Arc<Node>, store: Option<Arc<ControllerStore>>) {
         return;
     }
     let (node, ensemble) = (node.clone(), Ensemble::new(&node.config.zookeeper_connect));
-    tokio::spawn(async move {
+    node.tasks.clone().spawn(async move {
         let mut has_failed = false;
         loop {
-            let error = tokio::select! {
-                () = node.stopping.cancelled() => return,
-                ended = follow(&node, store.as_deref(), &ensemble, &mut has_failed) => ended,
-            };
+            let error = follow(&node, store.as_deref(), &ensemble, &mut has_failed).await;
             if let Err(error) = error
                 && !std::mem::replace(&mut has_failed, true)
             {
@@ -32,7 +30,7 @@ pub fn start(node: &Arc<Node>, store: Option<Arc<ControllerStore>>) {
                 tracing::warn!(
                     zookeeper,
                     error,
-                    "cannot update ZooKeeper; klog goes on without it, and tries again"
+                    "cannot update ZooKeeper; klog continues without it, and retries"
                 );
             }
             tokio::time::sleep(PAUSE).await;
@@ -52,7 +50,7 @@ async fn follow(
     let mut projection = Projection::connect(ensemble, &node.cluster_id).await?;
     let mut changes = node.store.changes();
     let mut terms = store.map(ControllerStore::terms);
-    if node.config.roles.contains(&"broker") {
+    if node.config.topology() != Topology::ControllerOnly {
         projection.show_broker(id, &node.image(), now()).await?;
     }
     loop {

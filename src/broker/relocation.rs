@@ -9,10 +9,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use super::coordinator_context::CoordinatorContext;
 use super::coordinator_topic::{Unwritable, build};
 use super::partition::Partition;
+use super::storage::Storage;
 use crate::base::Millis;
+use crate::config::Topology;
 use crate::log::StorageError;
 use crate::record::{BatchOptions, Checked, Record};
 use crate::replica::AppendError;
@@ -80,57 +81,59 @@ pub enum MoveError {
 /// A record to write: key, value, and time in ms.
 pub type MovedRecord = (Bytes, Option<Bytes>, i64);
 
-impl CoordinatorContext {
-    /// Appends records in one batch and marks them as moved. Returns the offset of the first one.
-    /// Blocking.
-    ///
-    /// # Errors
-    /// See [`MoveError`].
-    pub fn append_moved(
-        &self,
-        partition: &Arc<Partition>,
-        records: &[MovedRecord],
-    ) -> Result<i64, MoveError> {
-        let batch = build(BatchOptions::default(), |builder| {
-            for (key, value, at_ms) in records {
-                builder.append(*at_ms, Some(key), value.as_deref(), [(MOVED, None)])?;
-            }
-            Ok(!records.is_empty())
-        })?;
-        let Some(batch) = batch else { return Ok(partition.log().end().get()) };
-        let max_timestamp = Millis(batch.header().max_timestamp);
-        let checked = Checked { max_timestamp, decompressed_bytes: batch.size_in_bytes() };
-        let appended = self.partitions.append(partition, &batch, &checked, self.now())?;
-        Ok(appended.placed.base_offset.get())
-    }
+/// Whether this broker knows every group and every transaction.
+pub fn is_single_node(storage: &Storage) -> bool {
+    storage.config.topology() != Topology::BrokerOnly && storage.image().brokers().len() == 1
+}
 
-    /// Removes misplaced records whose ids `is_moved` confirms to be durable in the right
-    /// partition. Blocking.
-    ///
-    /// # Errors
-    /// See [`MoveError`]; the next start removes the rest.
-    pub fn remove_misplaced(
-        &self,
-        partition: &Arc<Partition>,
-        misplaced: &MisplacedRecords,
-        is_moved: impl Fn(&ByteString) -> bool,
-    ) -> Result<(), MoveError> {
-        let now = self.now().0;
-        let moved = misplaced.keys.iter().filter(|(_, id)| is_moved(id));
-        let mut tombstones: Vec<MovedRecord> =
-            moved.map(|(key, _)| (key.clone(), None, now)).collect();
-        // Kafka fails to load a partition in which the tombstone of a consumer group precedes those
-        // of its members, or that of a member precedes that of its assignment. Keys start with the
-        // kind of record, so descending order is right.
-        tombstones.sort_unstable_by(|(one, ..), (other, ..)| other.cmp(one));
-        if tombstones.is_empty() {
-            return Ok(());
+/// Appends records in one batch and marks them as moved. Returns the offset of the first one.
+/// Blocking.
+///
+/// # Errors
+/// See [`MoveError`].
+pub fn append_moved(
+    storage: &Storage,
+    partition: &Arc<Partition>,
+    records: &[MovedRecord],
+) -> Result<i64, MoveError> {
+    let batch = build(BatchOptions::default(), |builder| {
+        for (key, value, at_ms) in records {
+            builder.append(*at_ms, Some(key), value.as_deref(), [(MOVED, None)])?;
         }
-        for batch in tombstones.chunks(TOMBSTONES_PER_BATCH) {
-            self.append_moved(partition, batch)?;
-        }
-        Ok(partition.flush_now()?)
+        Ok(!records.is_empty())
+    })?;
+    let Some(batch) = batch else { return Ok(partition.log().end().get()) };
+    let max_timestamp = Millis(batch.header().max_timestamp);
+    let checked = Checked { max_timestamp, decompressed_bytes: batch.size_in_bytes() };
+    let appended = storage.partitions.append(partition, &batch, &checked, storage.now())?;
+    Ok(appended.placed.base_offset.get())
+}
+
+/// Removes misplaced records whose ids `is_moved` confirms to be durable in the right
+/// partition. Blocking.
+///
+/// # Errors
+/// See [`MoveError`]; the next start removes the rest.
+pub fn remove_misplaced(
+    storage: &Storage,
+    partition: &Arc<Partition>,
+    misplaced: &MisplacedRecords,
+    is_moved: impl Fn(&ByteString) -> bool,
+) -> Result<(), MoveError> {
+    let now = storage.now().0;
+    let moved = misplaced.keys.iter().filter(|(_, id)| is_moved(id));
+    let mut tombstones: Vec<MovedRecord> = moved.map(|(key, _)| (key.clone(), None, now)).collect();
+    // Kafka fails to load a partition in which the tombstone of a consumer group precedes those
+    // of its members, or that of a member precedes that of its assignment. Keys start with the
+    // kind of record, so descending order is right.
+    tombstones.sort_unstable_by(|(one, ..), (other, ..)| other.cmp(one));
+    if tombstones.is_empty() {
+        return Ok(());
     }
+    for batch in tombstones.chunks(TOMBSTONES_PER_BATCH) {
+        append_moved(storage, partition, batch)?;
+    }
+    Ok(partition.flush_now()?)
 }
 
 /// Lists the first few ids for a log line.

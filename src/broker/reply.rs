@@ -5,8 +5,6 @@ use std::pin::Pin;
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use super::coordinator_context::until_durable;
-use super::unacknowledged::Unacknowledged;
 use crate::base::ErrorCode;
 use crate::os::{Chunk, FileSlice};
 use crate::wire::{EncodeError, Encoder, Piece, Request, encode_response_header};
@@ -49,30 +47,6 @@ impl<T> Reply<T> {
     /// A pending answer.
     pub fn later<A: Into<Answer<T>>>(answer: impl Future<Output = A> + Send + 'static) -> Reply<T> {
         Reply::Later(Box::pin(async move { answer.await.into() }))
-    }
-
-    /// An answer that waits until the records that it reveals are committed. If they cannot be,
-    /// `refuse` turns it into one with this error.
-    pub fn once_durable(
-        durable: impl IntoIterator<Item = Unacknowledged>,
-        response: T,
-        refuse: impl FnOnce(T, ErrorCode) -> T + Send + 'static,
-    ) -> Reply<T>
-    where
-        T: Send + 'static,
-    {
-        let waits: Vec<Unacknowledged> = durable.into_iter().collect();
-        if waits.is_empty() {
-            return Reply::ready(response);
-        }
-        Reply::later(async move {
-            for records in waits {
-                if let Err(code) = until_durable(Some(records)).await {
-                    return refuse(response, code);
-                }
-            }
-            response
-        })
     }
 
     /// Completes the response before it is sent. The connection is closed if there is none.

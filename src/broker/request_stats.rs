@@ -5,27 +5,16 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
-use super::dispatch::SERVED;
 use crate::base::{Counter, Durations, ErrorCode, Gauge, Sharded};
 use crate::net::FrameError;
 use crate::os::Chunk;
 use crate::wire::Fields;
 
 /// One more than the largest served API key.
-const KEYS: usize = keys();
+pub const KEYS: usize = 95;
 
 /// One slot per error code, from -1 on. Larger codes share the last slot.
 const CODES: usize = 160;
-
-const fn keys() -> usize {
-    let (mut at, mut keys) = (0, 0);
-    while at < SERVED.len() {
-        let key = SERVED[at].api.key as usize;
-        keys = if key >= keys { key + 1 } else { keys };
-        at += 1;
-    }
-    keys
-}
 
 /// The broker's request and connection counters.
 #[derive(Debug)]

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::node::Node;
 use super::partition::Partition;
+use super::storage::Storage;
 use crate::base::{Millis, Offset, TopicName, TopicPartition, with_causes};
 use crate::config::TopicConfig;
 use crate::log::{Deletion, StorageError};
@@ -13,10 +13,10 @@ use crate::log::{Deletion, StorageError};
 const LINES: usize = 50;
 
 /// Enforces retention on every partition whose config `applies` accepts.
-pub fn enforce(node: &Node, applies: impl Fn(&TopicConfig) -> bool) {
-    let now = node.now();
+pub fn enforce(storage: &Storage, applies: impl Fn(&TopicConfig) -> bool) {
+    let now = storage.now();
     let mut report = DeletionReport::new("retention deleted records");
-    for partition in node.partitions.online() {
+    for partition in storage.partitions.online() {
         if !applies(partition.log().config()) {
             continue;
         }

@@ -5,30 +5,27 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::node::Node;
 use super::partition::Partition;
+use super::storage::Storage;
 
 /// Starts the check, unless its rate is 0. It ends when the broker stops.
-pub fn start(node: &Arc<Node>) {
-    let rate = node.config.scrub_bytes_per_second;
+pub fn start(storage: &Arc<Storage>) {
+    let rate = storage.config.scrub_bytes_per_second;
     if rate > 0 {
-        tokio::spawn(run(node.clone(), rate));
+        storage.tasks.spawn(run(storage.clone(), rate));
     }
 }
 
-async fn run(node: Arc<Node>, bytes_per_second: u64) {
+async fn run(storage: Arc<Storage>, bytes_per_second: u64) {
     let mut total = 0;
-    for partition in node.partitions.online() {
+    for partition in storage.partitions.online() {
         loop {
             let worker = partition.clone();
-            let step = tokio::task::spawn_blocking(move || step(&worker)).await;
-            let Ok(Some(bytes)) = step else { break };
+            let step = storage.tasks.blocking(move || step(&worker)).await;
+            let Some(bytes) = step.flatten() else { break };
             total += bytes;
             let pause = Duration::from_secs_f64(bytes as f64 / bytes_per_second as f64);
-            tokio::select! {
-                () = node.stopping.cancelled() => return,
-                () = tokio::time::sleep(pause) => {}
-            }
+            tokio::time::sleep(pause).await;
         }
     }
     tracing::debug!(bytes = total, "checked all data from before the start");

@@ -5,7 +5,7 @@ use super::authentication::sasl_listeners;
 use super::listener_tls::{SecuredListener, advertised_host};
 use super::node_links::NodeLinks;
 use crate::auth::{Principal, SaslMechanism};
-use crate::config::{BrokerConfig, Listener};
+use crate::config::{BrokerConfig, Listener, Topology};
 use crate::net::Security;
 
 /// The reason why nodes with these settings cannot work together.
@@ -24,7 +24,7 @@ pub fn check(
     config: &BrokerConfig,
     secured: &[SecuredListener],
 ) -> Result<Vec<String>, SelfRefusal> {
-    let is_alone = config.cluster.is_none() && config.controller_sockets.is_empty();
+    let is_alone = config.topology() == Topology::Standalone;
     // Loading the configuration has checked these settings.
     let Some(links) = NodeLinks::new(config).ok().filter(|_| !is_alone) else {
         return Ok(Vec::new());

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use super::background::SYNC_WHOLE_DIR_AT;
-use super::node::Node;
 use super::partition::Partition;
+use super::storage::Storage;
+use super::upkeep::SYNC_WHOLE_DIR_AT;
 use crate::base::with_causes;
+use crate::config::Topology;
 use crate::log::{Log, LogDir, StorageError};
 use crate::quorum::ControllerStore;
 
@@ -14,19 +15,19 @@ use crate::quorum::ControllerStore;
 /// # Errors
 /// The disk failed; the next start recovers.
 pub fn close(
-    node: &Node,
+    storage: &Storage,
     store: Option<&ControllerStore>,
     hands_over: bool,
 ) -> Result<(), StorageError> {
-    let opened = node.partitions.opened();
+    let opened = storage.partitions.opened();
     let is_closed = |dir: &Arc<LogDir>| {
         let here = opened.iter().filter(|partition| partition.is_in(dir));
-        let are_copies_closed = close_futures(node, dir);
+        let are_copies_closed = close_futures(storage, dir);
         close_dir(dir, &here.filter(|it| !it.log().is_offline()).collect::<Vec<_>>())
             && are_copies_closed
     };
     let closed: Vec<&Arc<LogDir>> =
-        node.partitions.dirs().iter().filter(|dir| is_closed(dir)).collect();
+        storage.partitions.dirs().iter().filter(|dir| is_closed(dir)).collect();
     match store {
         Some(store) if hands_over => store.stop(),
         Some(store) => store.stop_with_cluster(),
@@ -34,15 +35,15 @@ pub fn close(
     }
     // Deleted partitions have no readers left, and Kafka would complain about their missing
     // indexes.
-    node.partitions.remove_deleted_folders(i64::MAX);
-    let image = node.image();
-    let own = image.brokers().find(|broker| broker.broker_id == node.config.node_id);
+    storage.partitions.remove_deleted_folders(i64::MAX);
+    let image = storage.image();
+    let own = image.brokers().find(|broker| broker.broker_id == storage.config.node_id);
     let epoch = own.map_or(-1, |broker| broker.broker_epoch);
-    if node.cluster.is_some() {
-        node.partitions.checkpoint_high_watermarks(&*node.os.disk);
+    if matches!(storage.config.topology(), Topology::Combined | Topology::BrokerOnly) {
+        storage.partitions.checkpoint_high_watermarks(&*storage.os.disk);
     }
     // Only directories that are online and have new checkpoints count as cleanly stopped.
-    let written = node.partitions.checkpoint();
+    let written = storage.partitions.checkpoint();
     let clean = written.iter().filter(|dir| closed.iter().any(|closed| Arc::ptr_eq(closed, dir)));
     for dir in clean {
         match dir.write_clean_shutdown(epoch) {
@@ -55,8 +56,8 @@ pub fn close(
 
 /// Closes the copies of partitions that are being moved to a directory. Returns whether all of them
 /// were closed.
-fn close_futures(node: &Node, dir: &Arc<LogDir>) -> bool {
-    let futures = node.partitions.futures().into_iter();
+fn close_futures(storage: &Storage, dir: &Arc<LogDir>) -> bool {
+    let futures = storage.partitions.futures().into_iter();
     let here = futures.filter(|(_, future)| Arc::ptr_eq(&future.dir, dir));
     let closed = here.map(|(_, future)| {
         future.with_log(|log| if log.is_offline() { Ok(()) } else { log.close() }).transpose()

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use super::arrival::IdentityError;
 use super::cluster::RegisterError;
-use super::controller::IdentityError;
 use super::listener_tls::ListenerTlsError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;

@@ -5,17 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::node::Node;
+use super::roles::blocking;
 use super::shutdown;
 use super::start::Broker;
 use crate::log::StorageError;
 use crate::meta::Command;
 use crate::quorum::MetadataStore;
 
-/// The longest wait for connections to end at a shutdown.
-const CONNECTIONS_TIMEOUT: Duration = Duration::from_secs(5);
-
 /// The longest wait for the last tasks of a stopped broker.
-const RELEASED_WITHIN_MS: usize = 100;
+const TASKS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Broker {
     /// Stops the broker: refuses new connections, answers parked requests, flushes all logs and
@@ -39,17 +37,13 @@ impl Broker {
         if let Some(metrics) = &self.metrics {
             metrics.stopping().await;
         }
-        let is_last = self.node.cluster.is_none() || self.node.is_only_broker();
+        let is_last = self.node.cluster.is_none() || self.node.is_last_broker();
         if let Some(cluster) = self.node.cluster.as_ref().filter(|_| hands_over && !is_last) {
             cluster.hand_over().await;
         }
-        self.node.stopping.cancel();
-        self.accepting.cancel();
-        self.connections.close();
-        if tokio::time::timeout(CONNECTIONS_TIMEOUT, self.connections.wait()).await.is_err() {
-            tracing::warn!("some clients did not read their last responses within 5 s");
-        }
-        self.node.heavy_pool.stop().await;
+        self.node.tasks.stop();
+        self.node.server.close();
+        self.node.server.drained().await;
         // A Kafka that starts on this directory next would mistake a registration that is not
         // fenced for another running broker.
         let Broker { node, store, metrics, addresses, .. } = self;
@@ -61,25 +55,19 @@ impl Broker {
                 tracing::warn!(%error, "cannot record the controlled shutdown in the metadata");
             }
         }
-        let closed = tokio::task::spawn_blocking(move || {
-            shutdown::close(&node, store.as_deref(), hands_over)?;
+        let storage = node.storage.clone();
+        let closed =
+            blocking(move || shutdown::close(&storage, store.as_deref(), hands_over)).await;
+        if closed.is_ok() {
             log_stop(&node, &addresses);
-            // Tasks that are about to end hold the locks of the log directories.
-            let released = (0..RELEASED_WITHIN_MS).any(|_| {
-                std::thread::sleep(Duration::from_millis(1));
-                Arc::strong_count(&node) == 1
-            });
-            tracing::debug!(released, "closed the log directories");
-            Ok(())
-        });
-        let closed = closed.await;
+        }
+        // Tasks that are about to end hold the locks of the log directories.
+        let released = tokio::time::timeout(TASKS_TIMEOUT, node.tasks.ended()).await.is_ok();
+        tracing::debug!(released, "closed the log directories");
         if let Some(metrics) = metrics {
             metrics.stop().await;
         }
-        match closed {
-            Ok(done) => done,
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        }
+        closed
     }
 }
 

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 
 use crate::base::TopicId;
 use crate::config::{BrokerConfig, IgnoredProtections, Source};
-use crate::log::read_meta_properties;
-use crate::log::{LogDir, LogDirError, MetaProperties, MetaPropertiesFile, StorageError};
+use crate::log::{
+    LogDir, LogDirError, MetaProperties, MetaPropertiesFile, StorageError, read_meta_properties,
+};
 use crate::os::Os;
 use crate::quorum::{format_with, metadata_partition};
 use crate::zookeeper::{self, Ensemble, OldCluster, ZooKeeperError};

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::base::{ErrorCode, TopicId, TopicName};
+use crate::base::{ErrorCode, TopicId, TopicName, host_port};
 use crate::wire::metadata::{MetadataResponse, MetadataResponseTopic};
 
 /// Brokers, topics and partition leaders, as of the last metadata response.
@@ -29,10 +29,7 @@ pub(super) struct Broker {
 impl Broker {
     /// `host:port`, with brackets around an IPv6 address.
     pub(super) fn address(&self) -> String {
-        match self.host.contains(':') {
-            true => format!("[{}]:{}", self.host, self.port),
-            false => format!("{}:{}", self.host, self.port),
-        }
+        host_port(&self.host, self.port)
     }
 }
 

@@ -1,380 +1,284 @@
-//! The typed configuration of a broker. `broker_keys.rs` documents the keys.
+//! The configuration of a broker: one row for each key, sorted by name. See `key_table.rs`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use super::authorization::{STANDARD_AUTHORIZER, checks_acls, super_users};
+use super::broker_values::*;
 use super::cluster::{ClusterConfig, QuorumConfig, ReplicaSelector};
-use super::listener::Listener;
-use super::metrics::MetricsSecurity;
-use super::quotas::QuotaConfig;
-use super::security::SecurityConfig;
-use super::security_protocol::SecurityProtocol;
-use super::topic::TopicConfig;
+use super::key_table::broker_config;
+use super::metrics::{MetricsSecurity, hidden, metrics_listener, path, path_text, secret};
+use super::value::{boolean, fraction, list, number, word};
+use super::{Listener, QuotaConfig, SecurityConfig, SecurityProtocol, Source, TopicConfig};
 use crate::base::Secret;
 
-/// The source of a value.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Source {
-    /// klog's default.
-    Default,
-    /// The config file.
-    File {
-        /// The line, counted from 1.
-        line: usize,
-    },
-    /// A `KAFKA_*` variable.
-    Environment,
-    /// The command line.
-    CommandLine,
-}
+broker_config! {
+    derived {
+        /// The settings for TLS and SASL on listeners.
+        pub security: SecurityConfig,
+        /// `klog.metrics.ssl.*` and `klog.metrics.token*`.
+        pub metrics_security: MetricsSecurity,
+        /// The cluster that this node joins as a broker. `None` on a node with the role
+        /// `controller`.
+        pub cluster: Option<ClusterConfig>,
+        /// The listeners on which this node serves other nodes as their controller: those of `listeners`
+        /// that `controller.listener.names` names. Without one the node is alone.
+        pub controller_sockets: Vec<Listener>,
+        /// The addresses of these listeners in `advertised.listeners`.
+        pub advertised_controllers: Vec<Listener>,
+        /// The controllers beside this one.
+        pub quorum: QuorumConfig,
+        /// The measurement of quotas, and the limits of new connections.
+        pub quotas: QuotaConfig,
+        /// The defaults for all topics.
+        pub topic: TopicConfig,
+        /// The sources of all keys that are set.
+        pub sources: BTreeMap<String, Source>,
+        /// The values of Kafka's keys that have no effect in klog.
+        pub unused: BTreeMap<String, String>,
+    }
 
-/// The configuration of a broker. The default is that of `klog serve` without options.
-#[derive(Clone, PartialEq, Debug)]
-pub struct BrokerConfig {
-    /// `node.id`.
-    pub node_id: i32,
-    /// `listeners`.
-    pub listeners: Vec<Listener>,
-    /// `advertised.listeners`.
-    pub advertised_listeners: Vec<Listener>,
-    /// `controller.listener.names`.
-    pub controller_listeners: Vec<String>,
-    /// `listener.security.protocol.map`.
-    pub security_protocols: Vec<(String, SecurityProtocol)>,
-    /// The settings for TLS and SASL on listeners.
-    pub security: SecurityConfig,
-    /// `log.dirs`.
-    pub log_dirs: Vec<PathBuf>,
-    /// `cordoned.log.dirs`: entries of `log.dirs`, or `*` for all of them.
-    pub cordoned_log_dirs: Vec<String>,
-    /// `metadata.log.dir`.
-    pub metadata_log_dir: Option<PathBuf>,
-    /// `metadata.log.max.record.bytes.between.snapshots`.
-    pub metadata_snapshot_bytes: u64,
-    /// `num.partitions`.
-    pub num_partitions: i32,
-    /// `default.replication.factor`.
-    pub default_replication_factor: i16,
-    /// `auto.create.topics.enable`.
-    pub auto_create_topics: bool,
-    /// `delete.topic.enable`.
-    pub delete_topics: bool,
-    /// `log.retention.check.interval.ms`.
-    pub retention_check_interval_ms: i64,
-    /// `log.flush.offset.checkpoint.interval.ms`.
-    pub checkpoint_interval_ms: i64,
-    /// `log.cleaner.enable`.
-    pub cleaner_enable: bool,
-    /// `log.cleaner.threads`.
-    pub cleaner_threads: usize,
-    /// `log.cleaner.backoff.ms`.
-    pub cleaner_backoff_ms: i64,
-    /// `log.cleaner.dedupe.buffer.size`.
-    pub cleaner_dedupe_bytes: u64,
-    /// `log.cleaner.io.buffer.load.factor`.
-    pub cleaner_load_factor: f64,
-    /// `log.cleaner.io.max.bytes.per.second`.
-    pub cleaner_bytes_per_second: f64,
-    /// `replica.alter.log.dirs.io.max.bytes.per.second`.
-    pub move_bytes_per_second: i64,
-    /// `socket.request.max.bytes`.
-    pub request_max_bytes: usize,
-    /// `max.connections`.
-    pub max_connections: usize,
-    /// `max.connections.per.ip`.
-    pub max_connections_per_ip: usize,
-    /// `connections.max.idle.ms`; -1: never.
-    pub idle_ms: i64,
-    /// `socket.listen.backlog.size`.
-    pub backlog: i32,
-    /// `fetch.max.bytes`.
-    pub fetch_max_bytes: usize,
-    /// `max.incremental.fetch.session.cache.slots`.
-    pub fetch_sessions: usize,
-    /// `producer.id.expiration.ms`.
-    pub producer_id_expiration_ms: i64,
-    /// `group.min.session.timeout.ms`.
-    pub group_min_session_ms: i32,
-    /// `group.max.session.timeout.ms`.
-    pub group_max_session_ms: i32,
-    /// `group.initial.rebalance.delay.ms`.
-    pub group_initial_delay_ms: i32,
-    /// `group.max.size`.
-    pub group_max_size: usize,
-    /// `group.consumer.session.timeout.ms`.
-    pub consumer_session_ms: i32,
-    /// `group.consumer.heartbeat.interval.ms`.
-    pub consumer_heartbeat_ms: i32,
-    /// `group.consumer.max.size`.
-    pub consumer_max_size: usize,
-    /// `group.consumer.assignors`.
-    pub consumer_assignors: Vec<&'static str>,
-    /// `group.consumer.migration.policy`.
-    pub consumer_migration: &'static str,
-    /// `offsets.topic.num.partitions`.
-    pub offsets_partitions: i32,
-    /// `offsets.topic.segment.bytes`.
-    pub offsets_segment_bytes: u32,
-    /// `offsets.retention.minutes`, in ms.
-    pub offsets_retention_ms: i64,
-    /// `offsets.retention.check.interval.ms`.
-    pub offsets_check_interval_ms: i64,
-    /// `transaction.state.log.num.partitions`.
-    pub transactions_partitions: i32,
-    /// `transaction.state.log.segment.bytes`.
-    pub transactions_segment_bytes: u32,
-    /// `transaction.max.timeout.ms`.
-    pub transaction_max_timeout_ms: i32,
-    /// `transaction.abort.timed.out.transaction.cleanup.interval.ms`.
-    pub transaction_abort_interval_ms: i64,
-    /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
-    pub transaction_remove_interval_ms: i64,
-    /// `transactional.id.expiration.ms`.
-    pub transactional_id_expiration_ms: i64,
-    /// `transaction.partition.verification.enable`.
-    pub transaction_verification: bool,
-    /// `klog.max.transactional.ids`.
-    pub max_transactional_ids: usize,
-    /// `klog.producer.ids.per.second.per.ip`.
-    pub producer_ids_per_second: u32,
-    /// `offset.metadata.max.bytes`.
-    pub offset_metadata_max_bytes: usize,
-    /// `klog.max.inflight.requests.per.connection`.
-    pub max_in_flight: usize,
-    /// `klog.max.inflight.bytes.per.connection`.
-    pub max_in_flight_bytes: usize,
-    /// `queued.max.request.bytes`.
-    pub queued_request_bytes: i64,
-    /// `klog.request.timeout.ms`.
-    pub io_timeout_ms: i64,
-    /// `klog.sendfile`.
-    pub sendfile: bool,
-    /// `klog.scrub.bytes.per.second`.
-    pub scrub_bytes_per_second: u64,
-    /// `klog.open.files`.
-    pub open_files: usize,
-    /// `klog.metrics.listener`.
-    pub metrics_listener: Option<Listener>,
-    /// `klog.metrics.max.topics`.
-    pub metrics_max_topics: usize,
-    /// `klog.metrics.max.groups`.
-    pub metrics_max_groups: usize,
-    /// `klog.metrics.ssl.*` and `klog.metrics.token*`.
-    pub metrics_security: MetricsSecurity,
-    /// `klog.allow.anonymous.listeners`.
-    pub allow_anonymous: bool,
-    /// The cluster that this node joins as a broker. `None`: a single node, broker and controller.
-    pub cluster: Option<ClusterConfig>,
-    /// The listeners on which this node serves other nodes as their controller: those of `listeners`
-    /// that `controller.listener.names` names. Without one the node is alone.
-    pub controller_sockets: Vec<Listener>,
-    /// The addresses of these listeners in `advertised.listeners`.
-    pub advertised_controllers: Vec<Listener>,
-    /// The controllers beside this one.
-    pub quorum: QuorumConfig,
-    /// `broker.session.timeout.ms`.
-    pub broker_session_ms: i64,
-    /// `auto.leader.rebalance.enable`.
-    pub leader_rebalance: bool,
-    /// `leader.imbalance.check.interval.seconds`.
-    pub imbalance_check_s: i64,
-    /// `zookeeper.connect`.
-    pub zookeeper_connect: String,
-    /// `klog.zookeeper.projection`.
-    pub zookeeper_projection: bool,
-    /// `process.roles`.
-    pub roles: Vec<&'static str>,
-    /// `controller.quorum.bootstrap.servers`, as set. See [`Self::cluster`] for the addresses.
-    pub quorum_bootstrap_servers: Vec<String>,
-    /// `controller.quorum.voters`, as set. See [`Self::cluster`] for the addresses.
-    pub quorum_voters: Vec<String>,
-    /// `inter.broker.listener.name`. Present in a cluster: without the key, Kafka's default.
-    pub inter_broker_listener: Option<String>,
-    /// `broker.rack`.
-    pub rack: Option<String>,
-    /// `num.replica.fetchers`.
-    pub replica_fetchers: usize,
-    /// `replica.fetch.max.bytes`.
-    pub replica_fetch_max_bytes: i32,
-    /// `replica.fetch.response.max.bytes`.
-    pub replica_fetch_response_max_bytes: i32,
-    /// `replica.fetch.min.bytes`.
-    pub replica_fetch_min_bytes: i32,
-    /// `replica.fetch.wait.max.ms`.
-    pub replica_fetch_wait_ms: i32,
-    /// `replica.fetch.backoff.ms`.
-    pub replica_fetch_backoff_ms: i64,
-    /// `replica.lag.time.max.ms`.
-    pub replica_lag_ms: i64,
-    /// `leader.replication.throttled.rate`.
-    pub leader_throttled_rate: u64,
-    /// `follower.replication.throttled.rate`.
-    pub follower_throttled_rate: u64,
-    /// `replication.quota.window.num`.
-    pub replication_quota_windows: i64,
-    /// `replication.quota.window.size.seconds`.
-    pub replication_quota_window_seconds: i64,
-    /// The measurement of quotas, and the limits of new connections.
-    pub quotas: QuotaConfig,
-    /// `replica.high.watermark.checkpoint.interval.ms`.
-    pub hwm_checkpoint_ms: i64,
-    /// `replica.selector.class`.
-    pub replica_selector: ReplicaSelector,
-    /// `broker.heartbeat.interval.ms`.
-    pub broker_heartbeat_ms: i64,
-    /// `initial.broker.registration.timeout.ms`.
-    pub registration_timeout_ms: i64,
-    /// `controlled.shutdown.enable`.
-    pub controlled_shutdown: bool,
-    /// `offsets.topic.replication.factor`; `None`: 3, or the number of brokers if it is lower.
-    pub offsets_replication_factor: Option<i16>,
-    /// `transaction.state.log.replication.factor`; `None`: 3, or the number of brokers if it is
-    /// lower.
-    pub transactions_replication_factor: Option<i16>,
-    /// `transaction.state.log.min.isr`; `None`: 2, or less with fewer replicas.
-    pub transactions_min_isr: Option<i32>,
-    /// `authorizer.class.name`: whether klog checks ACLs.
-    pub checks_acls: bool,
-    /// `super.users`.
-    pub super_users: Vec<String>,
-    /// `allow.everyone.if.no.acl.found`.
-    pub allow_without_acls: bool,
-    /// `delegation.token.secret.key`.
-    pub token_secret: Option<Secret>,
-    /// `delegation.token.max.lifetime.ms`.
-    pub token_max_lifetime_ms: i64,
-    /// `delegation.token.expiry.time.ms`.
-    pub token_lifetime_ms: i64,
-    /// `delegation.token.expiry.check.interval.ms`.
-    pub token_check_ms: i64,
-    /// The defaults for all topics.
-    pub topic: TopicConfig,
-    /// The sources of all keys that are set.
-    pub sources: BTreeMap<String, Source>,
-    /// The values of Kafka's keys that have no effect in klog.
-    pub unused: BTreeMap<String, String>,
+    "advertised.listeners", List, "empty" " (the addresses in `listeners`)", advertised_listeners: Vec<Listener>, |v| Listener::parse_all(v)?, show |it| join(it),
+        "The addresses that clients connect to, as `NAME://host:port`.";
+    "allow.everyone.if.no.acl.found", Boolean, "false", allow_without_acls: bool, |v| boolean(v)?,
+        "Whether everyone may use the resources that no ACL names. Without ACLs, everyone may then do everything.";
+    "authorizer.class.name", String, "empty", checks_acls: bool, |v| checks_acls(v)?, show |it| if *it { STANDARD_AUTHORIZER } else { "" },
+        "`org.apache.kafka.metadata.authorizer.StandardAuthorizer` makes klog check ACLs. Without it, every client may do everything.";
+    "auto.create.topics.enable", Boolean, "true", auto_create_topics: bool, |v| boolean(v)?,
+        "Creates a missing topic when a client first requests it.";
+    "auto.leader.rebalance.enable", Boolean, "true" [Cluster], leader_rebalance: bool, |v| boolean(v)?,
+        "Returns partitions to their preferred leaders, the first replicas. Has an effect on a controller. No effect on a single node.";
+    "broker.heartbeat.interval.ms", Int, "2000" [Cluster], broker_heartbeat_ms: i64, |v| number(v, LEAST_INT, INT)?,
+        "The time between two heartbeats of this broker to the active controller, in ms. No effect on a single node.";
+    "broker.rack", String, "empty" [Cluster], rack: Option<String>, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
+        "The rack or zone of this broker. The controller spreads the replicas of a partition over the racks. No effect on a single node.";
+    "broker.session.timeout.ms", Int, "9000" [Cluster], broker_session_ms: i64, |v| number(v, LEAST_INT, INT)?,
+        "How long the active controller waits for a broker's heartbeat before it gives the broker's partitions to others, in ms. No effect on a single node.";
+    "connections.max.idle.ms", Long, "600000" " (10 minutes)", idle_ms: i64, |v| idle(v)?,
+        "Closes a connection after this time without a request, in ms; -1 disables this.";
+    "controlled.shutdown.enable", Boolean, "true" [Cluster], controlled_shutdown: bool, |v| boolean(v)?,
+        "Moves the leadership of partitions to other brokers before this broker stops. No effect on a single node.";
+    "controller.listener.names", List, "empty", controller_listeners: Vec<String>, |v| list(&v.to_ascii_uppercase()), show |it| it.join(","),
+        "The names of the controllers' listeners, separated by commas. A broker of a cluster connects to its controllers with the protocol of the first one. A node with the role `controller` opens those in `listeners`, and serves other nodes there.";
+    "controller.quorum.bootstrap.servers", List, "empty" [Cluster], quorum_bootstrap_servers: Vec<String>, |v| list(v), show |it| it.join(","),
+        "The addresses of the cluster's controllers, as `host:port`, separated by commas. One that answers is enough. No effect on a single node.";
+    "controller.quorum.voters", List, "empty" [Cluster], quorum_voters: Vec<String>, |v| list(v), show |it| it.join(","),
+        "The older form of `controller.quorum.bootstrap.servers`: all controllers, as `ID@host:port`, separated by commas. No effect on a single node.";
+    "cordoned.log.dirs", List, "empty" [Dynamic], cordoned_log_dirs: Vec<String>, |v| list(v), show |it| it.join(","),
+        "Directories of `log.dirs` that get no new partitions, separated by commas; `*` means all. Their partitions are served.";
+    "default.replication.factor", Int, "1", default_replication_factor: i16, |v| number(v, 1, 32_767)? as i16,
+        "Replicas of a new topic, unless the client sets another number. A single node supports only 1.";
+    "delegation.token.expiry.check.interval.ms", Long, "3600000" " (1 hour)", token_check_ms: i64, |v| number(v, 1, i64::MAX)?,
+        "The time between two searches for expired delegation tokens, which are then deleted, in ms.";
+    "delegation.token.expiry.time.ms", Long, "86400000" " (1 day)", token_lifetime_ms: i64, |v| number(v, 1, i64::MAX)?,
+        "How long a delegation token is valid until it is renewed, in ms.";
+    "delegation.token.max.lifetime.ms", Long, "604800000" " (7 days)", token_max_lifetime_ms: i64, |v| number(v, 1, i64::MAX)?,
+        "How long a delegation token can be renewed, in ms.";
+    "delegation.token.secret.key", Password, "empty", token_secret: Option<Secret>, |v| secret(v), show |it| hidden(it.as_ref()),
+        "The secret behind all delegation tokens, the same on all nodes. Without it, clients cannot have tokens.";
+    "delete.topic.enable", Boolean, "true", delete_topics: bool, |v| boolean(v)?,
+        "Allows clients to delete topics.";
+    "fetch.max.bytes", Int, "57671680" " (55 MiB)", fetch_max_bytes: usize, |v| number(v, 1024, INT)? as usize,
+        "The maximum size of the batches in one fetch response, in bytes.";
+    "follower.replication.throttled.rate", Long, "9223372036854775807" " (no limit)" [Dynamic, Cluster], follower_throttled_rate: u64, |v| number(v, 0, LONG)? as u64,
+        "How fast this broker replicates the partitions in `follower.replication.throttled.replicas` from their leaders while it is not in sync, in bytes per second. `kafka-reassign-partitions.sh --throttle` sets it. No effect on a single node.";
+    "group.consumer.assignors", List, "uniform,range", consumer_assignors: Vec<&'static str>, |v| assignors(v)?, show |it| it.join(","),
+        "The assignors that members of a consumer group may select. Members that select none get the first one.";
+    "group.consumer.heartbeat.interval.ms", Int, "5000", consumer_heartbeat_ms: i32, |v| number(v, 1, INT)? as i32,
+        "The time between two heartbeats of a member of a consumer group, in ms.";
+    "group.consumer.max.size", Int, "2147483647", consumer_max_size: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of members in a consumer group.";
+    "group.consumer.migration.policy", String, "bidirectional", consumer_migration: &'static str, |v| word(&v.to_ascii_lowercase(), POLICIES)?,
+        "Allows groups with members to change from the classic to the consumer protocol (`upgrade`), back (`downgrade`), both (`bidirectional`) or neither (`disabled`).";
+    "group.consumer.session.timeout.ms", Int, "45000", consumer_session_ms: i32, |v| number(v, 1, INT)? as i32,
+        "The time without a heartbeat after which a consumer group removes a member, in ms.";
+    "group.initial.rebalance.delay.ms", Int, "3000", group_initial_delay_ms: i32, |v| number(v, LEAST_INT, INT)?.max(0) as i32,
+        "How long an empty classic group waits for more members before it assigns partitions, in ms.";
+    "group.max.session.timeout.ms", Int, "1800000" " (30 minutes)", group_max_session_ms: i32, |v| number(v, LEAST_INT, INT)? as i32,
+        "The longest session timeout that a member of a classic group may request, in ms.";
+    "group.max.size", Int, "2147483647", group_max_size: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of members in a classic group.";
+    "group.min.session.timeout.ms", Int, "6000", group_min_session_ms: i32, |v| number(v, LEAST_INT, INT)? as i32,
+        "The shortest session timeout that a member of a classic group may request, in ms.";
+    "initial.broker.registration.timeout.ms", Int, "60000" [Cluster], registration_timeout_ms: i64, |v| number(v, LEAST_INT, INT)?,
+        "How long a starting broker tries to register with the controllers, in ms. klog then exits. No effect on a single node.";
+    "inter.broker.listener.name", String, "empty" " (PLAINTEXT)" [Cluster], inter_broker_listener: Option<String>, |v| text(&v.to_ascii_uppercase()), show |it| it.as_deref().unwrap_or_default(),
+        "The listener for connections between brokers. All brokers of a cluster must have a listener with this name. No effect on a single node.";
+    "klog.allow.anonymous.listeners", Boolean, "false", allow_anonymous: bool, |v| boolean(v)?,
+        "Allows listeners that other machines can reach without authentication.";
+    "klog.max.inflight.bytes.per.connection", Int, "16777216" " (16 MiB)", max_in_flight_bytes: usize, |v| number(v, 1024, INT)? as usize,
+        "The maximum size of a connection's unanswered requests and unsent responses, in bytes. At the limit, klog stops reading from the connection.";
+    "klog.max.inflight.requests.per.connection", Int, "100", max_in_flight: usize, |v| number(v, 1, 100_000)? as usize,
+        "The maximum number of unanswered requests of a connection. At the limit, klog stops reading from the connection.";
+    "klog.max.transactional.ids", Int, "1000000", max_transactional_ids: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of transactional ids. Each takes memory until it expires; klog refuses further ones.";
+    "klog.metrics.listener", String, "empty" " (disabled)", metrics_listener: Option<Listener>, |v| metrics_listener(v)?, show |it| it.as_ref().map_or(String::new(), Listener::address),
+        "The address for Prometheus metrics and health checks over HTTP, as `host:port`.";
+    "klog.metrics.max.groups", Int, "1000", metrics_max_groups: usize, |v| number(v, 0, 1_000_000)? as usize,
+        "How many pairs of a group and a topic have their own metrics. klog adds up all further pairs as `(other)`.";
+    "klog.metrics.max.topics", Int, "500", metrics_max_topics: usize, |v| number(v, 0, 1_000_000)? as usize,
+        "How many topics have their own metrics. klog adds up all further topics as `(other)`.";
+    "klog.open.files", Int, "4096", open_files: usize, |v| number(v, 16, INT)? as usize,
+        "The maximum number of open segment files. klog closes the least recently used ones.";
+    "klog.producer.ids.per.second.per.ip", Int, "100", producer_ids_per_second: u32, |v| number(v, 1, 1_000_000)? as u32,
+        "How many producer ids per second a user gets, or an IP address whose clients do not log in, after the first 10,000. Further requests wait.";
+    "klog.request.timeout.ms", Long, "30000", io_timeout_ms: i64, |v| number(v, 1, LONG)?,
+        "The maximum time for a request to arrive or a response to leave, in ms. klog then closes the connection.";
+    "klog.scrub.bytes.per.second", Long, "10485760" " (10 MiB)", scrub_bytes_per_second: u64, |v| number(v, 0, LONG)? as u64,
+        "The speed of the background check of data from before the last start, in bytes per second. With 0, klog checks data only when a client fetches it.";
+    "klog.sendfile", Boolean, "true", sendfile: bool, |v| boolean(v)?,
+        "Sends fetched batches from the file to the socket with `sendfile`, without copying them into a buffer.";
+    "klog.zookeeper.projection", Boolean, "false", zookeeper_projection: bool, |v| boolean(v)?,
+        "Keeps the znodes of brokers, controller, topics and partition states in `zookeeper.connect` up to date, for tools that still read them there.";
+    "leader.imbalance.check.interval.seconds", Long, "300" [Cluster], imbalance_check_s: i64, |v| number(v, 1, LONG)?,
+        "The time between two checks of `auto.leader.rebalance.enable`, in seconds. No effect on a single node.";
+    "leader.replication.throttled.rate", Long, "9223372036854775807" " (no limit)" [Dynamic, Cluster], leader_throttled_rate: u64, |v| number(v, 0, LONG)? as u64,
+        "How fast this broker sends the partitions in `leader.replication.throttled.replicas` to followers that are not in sync, in bytes per second. `kafka-reassign-partitions.sh --throttle` sets it. No effect on a single node.";
+    "listener.security.protocol.map", List, "empty", security_protocols: Vec<(String, SecurityProtocol)>, |v| protocols(v)?, show |it| it.iter().map(|(name, protocol)| format!("{name}:{protocol}")).collect::<Vec<_>>().join(","),
+        "The protocols of listeners that are not named after their protocol, as `NAME:PLAINTEXT`, separated by commas. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.";
+    "listeners", List, "PLAINTEXT://127.0.0.1:9092", listeners: Vec<Listener>, |v| Listener::parse_all(v)?, show |it| join(it),
+        "The addresses on which klog accepts connections, as `NAME://host:port`, separated by commas. The name is a protocol, PLAINTEXT or SSL, or stands in `listener.security.protocol.map`.";
+    "log.cleaner.backoff.ms", Long, "15000" [Dynamic], cleaner_backoff_ms: i64, |v| number(v, 0, LONG)?,
+        "How long an idle cleaner thread waits before it looks for work again, in ms.";
+    "log.cleaner.dedupe.buffer.size", Long, "134217728" " (128 MiB)" [Dynamic], cleaner_dedupe_bytes: u64, |v| number(v, 1024, LONG)? as u64,
+        "The memory for keys during compaction, for all cleaner threads together, in bytes. Each key takes 24 bytes.";
+    "log.cleaner.enable", Boolean, "true", cleaner_enable: bool, |v| boolean(v)?,
+        "Compacts topics with `cleanup.policy=compact`.";
+    "log.cleaner.io.buffer.load.factor", Double, "0.9" [Dynamic], cleaner_load_factor: f64, |v| fraction(v)?, show |it| format!("{:?}", it),
+        "How full the memory for keys may get, as a fraction from 0 to 1.";
+    "log.cleaner.io.max.bytes.per.second", Double, "1.7976931348623157E308" " (no limit)" [Dynamic], cleaner_bytes_per_second: f64, |v| positive(v)?, show |it| java_double(*it),
+        "The maximum speed at which all cleaner threads together read and write, in bytes per second.";
+    "log.cleaner.threads", Int, "1" [Dynamic], cleaner_threads: usize, |v| number(v, 0, 1000)? as usize,
+        "The number of cleaner threads. Each compacts one partition at a time.";
+    "log.dirs", List, "./klog-data", log_dirs: Vec<PathBuf>, |v| dirs(v)?, show |it| it.iter().map(|dir| dir.display().to_string()).collect::<Vec<_>>().join(","),
+        "The directories for partitions, separated by commas.";
+    "log.flush.offset.checkpoint.interval.ms", Int, "1000", checkpoint_interval_ms: i64, |v| number(v, 0, INT)?.max(1),
+        "The time between two checkpoints of the flushed offsets, in ms. After a crash, klog checks only data behind the last checkpoint.";
+    "log.retention.check.interval.ms", Long, "300000" " (5 minutes)", retention_check_interval_ms: i64, |v| number(v, 1, LONG)?,
+        "The time between two searches for segments that retention deletes, in ms.";
+    "max.connections", Int, "10000" [Dynamic], max_connections: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of open connections. klog closes further ones.";
+    "max.connections.per.ip", Int, "10000" [Dynamic], max_connections_per_ip: usize, |v| number(v, 0, INT)? as usize,
+        "The maximum number of open connections from one IP address. klog closes further ones.";
+    "max.incremental.fetch.session.cache.slots", Int, "1000", fetch_sessions: usize, |v| number(v, 0, INT)? as usize,
+        "The maximum number of incremental fetch sessions.";
+    "metadata.log.dir", String, "empty" " (the first directory in `log.dirs`)", metadata_log_dir: Option<PathBuf>, |v| Some(v.trim()).filter(|dir| !dir.is_empty()).map(Into::into), show |it| it.as_ref().map_or(String::new(), |dir| dir.display().to_string()),
+        "The directory of the metadata log.";
+    "metadata.log.max.record.bytes.between.snapshots", Long, "20971520" " (20 MiB)", metadata_snapshot_bytes: u64, |v| number(v, 1, LONG)? as u64,
+        "How much the metadata log grows before klog writes a new snapshot, in bytes.";
+    "node.id", Int, "1", node_id: i32, |v| number(v, 0, INT)? as i32,
+        "The id of this node in its cluster.";
+    "num.partitions", Int, "1", num_partitions: i32, |v| number(v, 1, 10_000)? as i32,
+        "Partitions of a new topic, unless the client sets another number.";
+    "num.replica.fetchers", Int, "1" [Dynamic, Cluster], replica_fetchers: usize, |v| number(v, 1, INT)? as usize,
+        "How many connections this broker uses to replicate from each other broker. No effect on a single node.";
+    "offset.metadata.max.bytes", Int, "4096", offset_metadata_max_bytes: usize, |v| number(v, LEAST_INT, INT)?.clamp(0, 32_767) as usize,
+        "The maximum size of the metadata that a consumer stores with a committed offset, in bytes.";
+    "offsets.retention.check.interval.ms", Long, "600000" " (10 minutes)", offsets_check_interval_ms: i64, |v| number(v, 1, LONG)?,
+        "The time between two searches for expired committed offsets, in ms.";
+    "offsets.retention.minutes", Int, "10080" " (7 days)", offsets_retention_ms: i64, |v| number(v, 1, INT)? * 60_000, show |it| it / 60_000,
+        "How long klog keeps the committed offsets of a group without members, in minutes.";
+    "offsets.topic.num.partitions", Int, "50", offsets_partitions: i32, |v| number(v, 1, 10_000)? as i32,
+        "Partitions of `__consumer_offsets`. Takes effect when klog creates this topic.";
+    "offsets.topic.replication.factor", Short, "3" [Cluster, Unset], offsets_replication_factor: Option<i16>, |v| Some(number(v, 1, SHORT)? as i16), show |it| it.unwrap_or(3),
+        "Replicas of `__consumer_offsets`. Takes effect when klog creates this topic. Unless set, a smaller cluster gets one replica per broker. No effect on a single node.";
+    "offsets.topic.segment.bytes", Int, "104857600" " (100 MiB)", offsets_segment_bytes: u32, |v| number(v, 1024, INT)? as u32,
+        "The segment size of `__consumer_offsets`, in bytes. Takes effect when klog creates this topic.";
+    "process.roles", List, "broker,controller" [Cluster], roles: Vec<&'static str>, |v| roles(v)?, show |it| it.join(","),
+        "The roles of this node. `broker` joins the cluster of the controllers in `controller.quorum.bootstrap.servers`; `controller` leads a cluster, and `broker,controller` does both.";
+    "producer.id.expiration.ms", Int, "86400000" " (1 day)" [Dynamic], producer_id_expiration_ms: i64, |v| number(v, 1, INT)?,
+        "How long a partition remembers an idle producer to detect its duplicates, in ms.";
+    "queued.max.request.bytes", Long, "536870912" " (512 MiB)", queued_request_bytes: i64, |v| Some(number(v, i64::MIN, LONG)?).filter(|bytes| *bytes > 0).unwrap_or(-1),
+        "The maximum size of all requests in memory, in bytes, beyond 64 KiB for each connection; -1 disables the limit. At the limit, klog stops reading requests.";
+    "replica.alter.log.dirs.io.max.bytes.per.second", Long, "9223372036854775807" " (no limit)" [Dynamic], move_bytes_per_second: i64, |v| number(v, 1, LONG)?,
+        "The maximum speed at which klog copies partitions between its log directories, in bytes per second.";
+    "replica.fetch.backoff.ms", Int, "1000" [Cluster], replica_fetch_backoff_ms: i64, |v| number(v, 0, INT)?,
+        "How long a follower waits after a failed fetch from a leader, in ms. No effect on a single node.";
+    "replica.fetch.max.bytes", Int, "1048576" " (1 MiB)" [Cluster], replica_fetch_max_bytes: i32, |v| number(v, 0, INT)? as i32,
+        "The maximum size of the batches of one partition in a follower's fetch, in bytes. A larger first batch still arrives. No effect on a single node.";
+    "replica.fetch.min.bytes", Int, "1" [Cluster], replica_fetch_min_bytes: i32, |v| number(v, LEAST_INT, INT)? as i32,
+        "How many bytes a follower's fetch waits for, up to `replica.fetch.wait.max.ms`. No effect on a single node.";
+    "replica.fetch.response.max.bytes", Int, "10485760" " (10 MiB)" [Cluster], replica_fetch_response_max_bytes: i32, |v| number(v, 0, INT)? as i32,
+        "The maximum size of the batches in a follower's fetch, in bytes. A larger first batch still arrives. No effect on a single node.";
+    "replica.fetch.wait.max.ms", Int, "500" [Cluster], replica_fetch_wait_ms: i32, |v| number(v, LEAST_INT, INT)? as i32,
+        "How long a follower's fetch waits for new records, in ms. No effect on a single node.";
+    "replica.high.watermark.checkpoint.interval.ms", Long, "5000" [Cluster], hwm_checkpoint_ms: i64, |v| number(v, i64::MIN, LONG)?,
+        "The time between two checkpoints of the high watermarks, in ms. No effect on a single node.";
+    "replica.lag.time.max.ms", Long, "30000" [Cluster], replica_lag_ms: i64, |v| number(v, i64::MIN, LONG)?,
+        "How long a follower may lag behind the end of the leader's log before it leaves the in-sync replicas, in ms. No effect on a single node.";
+    "replica.selector.class", String, "empty" " (the leader)" [Cluster], replica_selector: ReplicaSelector, |v| ReplicaSelector::parse(v), show |it| it.class(),
+        "The replica that a consumer reads from: the leader, or, with `org.apache.kafka.common.replica.RackAwareReplicaSelector`, one in the consumer's rack. No effect on a single node.";
+    "replication.quota.window.num", Int, "11" [Cluster], replication_quota_windows: i64, |v| number(v, 1, INT)?,
+        "How many windows of `replication.quota.window.size.seconds` the rate of throttled replication is measured over. No effect on a single node.";
+    "replication.quota.window.size.seconds", Int, "1" [Cluster], replication_quota_window_seconds: i64, |v| number(v, 1, INT)?,
+        "The length of a window for the rate of throttled replication, in seconds. No effect on a single node.";
+    "socket.listen.backlog.size", Int, "1024", backlog: i32, |v| number(v, 1, INT)? as i32,
+        "The maximum number of connections that wait until klog accepts them.";
+    "socket.request.max.bytes", Int, "104857600" " (100 MiB)", request_max_bytes: usize, |v| number(v, 1024, INT)? as usize,
+        "The maximum size of a request, in bytes. klog closes the connection at a larger one.";
+    "super.users", String, "empty", super_users: Vec<String>, |v| super_users(v)?, show |it| it.join(";"),
+        "Principals that may do everything, separated by `;`: `User:admin;User:CN=node1,O=Ex`. The nodes of a cluster belong here.";
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms", Int, "10000", transaction_abort_interval_ms: i64, |v| number(v, 1, INT)?,
+        "The time between two searches for transactions past their timeout, in ms. klog aborts them.";
+    "transaction.max.timeout.ms", Int, "900000" " (15 minutes)", transaction_max_timeout_ms: i32, |v| number(v, 1, INT)? as i32,
+        "The longest transaction timeout that a producer may request, in ms.";
+    "transaction.partition.verification.enable", Boolean, "true" [Dynamic], transaction_verification: bool, |v| boolean(v)?,
+        "Accepts the first records of a transaction in a partition only if the transaction includes this partition.";
+    "transaction.remove.expired.transaction.cleanup.interval.ms", Int, "3600000" " (1 hour)", transaction_remove_interval_ms: i64, |v| number(v, 1, INT)?,
+        "The time between two searches for expired transactional ids, in ms.";
+    "transaction.state.log.min.isr", Int, "2" [Cluster, Unset], transactions_min_isr: Option<i32>, |v| Some(number(v, 1, INT)? as i32), show |it| it.unwrap_or(2),
+        "`min.insync.replicas` of `__transaction_state`. Takes effect when klog creates this topic. Unless set, a smaller cluster gets a smaller number. No effect on a single node.";
+    "transaction.state.log.num.partitions", Int, "50", transactions_partitions: i32, |v| number(v, 1, 10_000)? as i32,
+        "Partitions of `__transaction_state`. Takes effect when klog creates this topic.";
+    "transaction.state.log.replication.factor", Short, "3" [Cluster, Unset], transactions_replication_factor: Option<i16>, |v| Some(number(v, 1, SHORT)? as i16), show |it| it.unwrap_or(3),
+        "Replicas of `__transaction_state`. Takes effect when klog creates this topic. Unless set, a smaller cluster gets one replica per broker. No effect on a single node.";
+    "transaction.state.log.segment.bytes", Int, "104857600" " (100 MiB)", transactions_segment_bytes: u32, |v| number(v, 1024, INT)? as u32,
+        "The segment size of `__transaction_state`, in bytes. Takes effect when klog creates this topic.";
+    "transactional.id.expiration.ms", Int, "604800000" " (7 days)", transactional_id_expiration_ms: i64, |v| number(v, 1, INT)?,
+        "How long klog remembers an unused transactional id, in ms.";
+    "zookeeper.connect", String, "empty", zookeeper_connect: String, |v| v.trim().to_owned(),
+        "The ZooKeeper of a Kafka 2 or 3 whose log directories klog takes over at the first start, as `host:port,host:port/chroot`.";
+
+    @nested
+    "controller.quorum.auto.join.enable", Boolean, "false" [Cluster], quorum.auto_join, |v| boolean(v)?,
+        "A controller that is not a voter of the quorum makes itself one. Has an effect on a controller. No effect on a single node.";
+    "controller.quorum.election.backoff.max.ms", Int, "1000" [Cluster], quorum.election_backoff_ms, |v| number(v, 0, INT)?,
+        "The longest wait of a controller before it begins an election after the leader of the quorum has resigned, in ms. Has an effect on a controller. No effect on a single node.";
+    "controller.quorum.election.timeout.ms", Int, "1000" [Cluster], quorum.election_ms, |v| number(v, 0, INT)?,
+        "How long a controller waits for votes before it begins another election, in ms. The wait is random, up to twice as long. Has an effect on a controller. No effect on a single node.";
+    "controller.quorum.fetch.timeout.ms", Int, "2000" [Cluster], quorum.fetch_ms, |v| number(v, 0, INT)?,
+        "How long a controller waits for an answer of the quorum's leader before it begins an election, in ms. klog notices sooner that the leader's process has ended. Has an effect on a controller. No effect on a single node.";
+    "controller.quorum.request.timeout.ms", Int, "2000" [Cluster], quorum.request_ms, |v| number(v, 0, INT)?,
+        "How long a controller waits for the answer to a request to another one, in ms. Has an effect on a controller. No effect on a single node.";
+    "controller.quorum.retry.backoff.ms", Int, "20" [Cluster], quorum.retry_backoff_ms, |v| number(v, 0, INT)?,
+        "How long a controller waits before it repeats a failed request to another one, in ms. Has an effect on a controller. No effect on a single node.";
+    "controller.quota.window.num", Int, "11", quotas.controller_windows, |v| number(v, 1, INT)?,
+        "How many windows of `controller.quota.window.size.seconds` a client's `controller_mutation_rate` is measured over. This also sets the burst size.";
+    "controller.quota.window.size.seconds", Int, "1", quotas.controller_window_seconds, |v| number(v, 1, INT)?,
+        "The length of such a window, in seconds.";
+    "klog.metrics.ssl.key.password", Password, "empty", metrics_security.key_password, |v| secret(v), show |it| hidden(it.as_ref()),
+        "The password of the private key in `klog.metrics.ssl.keystore.location`, if it differs from that of the file.";
+    "klog.metrics.ssl.keystore.location", String, "empty", metrics_security.keystore, |v| path(v), show |it| path_text(it.as_ref()),
+        "The file with the private key and the certificate of the metrics page: PEM, PKCS12 or JKS. klog then serves the page over HTTPS, and reads the file again when it changes.";
+    "klog.metrics.ssl.keystore.password", Password, "empty", metrics_security.keystore_password, |v| secret(v), show |it| hidden(it.as_ref()),
+        "The password of `klog.metrics.ssl.keystore.location`.";
+    "klog.metrics.ssl.listener", String, "empty", metrics_security.certificate_of, |v| Some(v.trim().to_ascii_uppercase()).filter(|name| !name.is_empty()), show |it| it.as_deref().unwrap_or_default(),
+        "The name of a listener with TLS. klog then serves the metrics page over HTTPS with the certificate of this listener.";
+    "klog.metrics.token", Password, "empty", metrics_security.token, |v| secret(v), show |it| hidden(it.as_ref()),
+        "The token that clients need for `/metrics`, as `Authorization: Bearer TOKEN`. `klog.metrics.token.file` is the safer place.";
+    "klog.metrics.token.file", String, "empty", metrics_security.token_file, |v| path(v), show |it| path_text(it.as_ref()),
+        "A file with the token that clients need for `/metrics`. A changed token takes effect at once.";
+    "max.connection.creation.rate", Int, "2147483647" " (no limit)" [Dynamic], quotas.connection_rate, |v| number(v, 0, INT)?,
+        "The maximum number of new connections per second. klog accepts further ones later. `listener.name.NAME.max.connection.creation.rate` is the limit of one listener.";
+    "quota.window.num", Int, "11", quotas.windows, |v| number(v, 1, INT)?,
+        "How many windows of `quota.window.size.seconds` the rates of clients and of new connections are measured over.";
+    "quota.window.size.seconds", Int, "1", quotas.window_seconds, |v| number(v, 1, INT)?,
+        "The length of such a window, in seconds.";
 }
 
 impl BrokerConfig {
     /// The directory of the metadata log.
     pub fn metadata_dir(&self) -> &Path {
         self.metadata_log_dir.as_ref().unwrap_or(&self.log_dirs[0])
-    }
-}
-
-impl Default for BrokerConfig {
-    fn default() -> BrokerConfig {
-        BrokerConfig {
-            node_id: 1,
-            listeners: vec![Listener::plaintext("127.0.0.1", 9092)],
-            advertised_listeners: Vec::new(),
-            controller_listeners: Vec::new(),
-            security_protocols: Vec::new(),
-            security: SecurityConfig::default(),
-            log_dirs: vec!["./klog-data".into()],
-            cordoned_log_dirs: Vec::new(),
-            metadata_log_dir: None,
-            metadata_snapshot_bytes: 20 << 20,
-            num_partitions: 1,
-            default_replication_factor: 1,
-            auto_create_topics: true,
-            delete_topics: true,
-            retention_check_interval_ms: 300_000,
-            checkpoint_interval_ms: 1_000,
-            cleaner_enable: true,
-            cleaner_threads: 1,
-            cleaner_backoff_ms: 15_000,
-            cleaner_dedupe_bytes: 128 << 20,
-            cleaner_load_factor: 0.9,
-            cleaner_bytes_per_second: f64::MAX,
-            move_bytes_per_second: i64::MAX,
-            request_max_bytes: 100 << 20,
-            max_connections: 10_000,
-            max_connections_per_ip: 10_000,
-            idle_ms: 600_000,
-            backlog: 1024,
-            fetch_max_bytes: 55 << 20,
-            fetch_sessions: 1000,
-            producer_id_expiration_ms: 86_400_000,
-            group_min_session_ms: 6_000,
-            group_max_session_ms: 1_800_000,
-            group_initial_delay_ms: 3_000,
-            group_max_size: i32::MAX as usize,
-            consumer_session_ms: 45_000,
-            consumer_heartbeat_ms: 5_000,
-            consumer_max_size: i32::MAX as usize,
-            consumer_assignors: vec!["uniform", "range"],
-            consumer_migration: "bidirectional",
-            offsets_partitions: 50,
-            offsets_segment_bytes: 100 << 20,
-            offsets_retention_ms: 10_080 * 60_000,
-            offsets_check_interval_ms: 600_000,
-            transactions_partitions: 50,
-            transactions_segment_bytes: 100 << 20,
-            transaction_max_timeout_ms: 900_000,
-            transaction_abort_interval_ms: 10_000,
-            transaction_remove_interval_ms: 3_600_000,
-            transactional_id_expiration_ms: 604_800_000,
-            transaction_verification: true,
-            max_transactional_ids: 1_000_000,
-            producer_ids_per_second: 100,
-            offset_metadata_max_bytes: 4096,
-            max_in_flight: 100,
-            max_in_flight_bytes: 16 << 20,
-            queued_request_bytes: 512 << 20,
-            io_timeout_ms: 30_000,
-            sendfile: true,
-            scrub_bytes_per_second: 10 << 20,
-            open_files: 4096,
-            metrics_listener: None,
-            metrics_max_topics: 500,
-            metrics_max_groups: 1000,
-            metrics_security: MetricsSecurity::default(),
-            allow_anonymous: false,
-            cluster: None,
-            zookeeper_connect: String::new(),
-            zookeeper_projection: false,
-            roles: vec!["broker", "controller"],
-            quorum_bootstrap_servers: Vec::new(),
-            quorum_voters: Vec::new(),
-            inter_broker_listener: None,
-            rack: None,
-            replica_fetchers: 1,
-            replica_fetch_max_bytes: 1 << 20,
-            replica_fetch_response_max_bytes: 10 << 20,
-            replica_fetch_min_bytes: 1,
-            replica_fetch_wait_ms: 500,
-            replica_fetch_backoff_ms: 1_000,
-            replica_lag_ms: 30_000,
-            leader_throttled_rate: i64::MAX as u64,
-            follower_throttled_rate: i64::MAX as u64,
-            replication_quota_windows: 11,
-            replication_quota_window_seconds: 1,
-            quotas: QuotaConfig::default(),
-            hwm_checkpoint_ms: 5_000,
-            replica_selector: ReplicaSelector::Leader,
-            controller_sockets: Vec::new(),
-            quorum: QuorumConfig::default(),
-            advertised_controllers: Vec::new(),
-            broker_session_ms: 9_000,
-            leader_rebalance: true,
-            imbalance_check_s: 300,
-            broker_heartbeat_ms: 2_000,
-            registration_timeout_ms: 60_000,
-            controlled_shutdown: true,
-            offsets_replication_factor: None,
-            transactions_replication_factor: None,
-            transactions_min_isr: None,
-            checks_acls: false,
-            super_users: Vec::new(),
-            allow_without_acls: false,
-            token_secret: None,
-            token_max_lifetime_ms: 604_800_000,
-            token_lifetime_ms: 86_400_000,
-            token_check_ms: 3_600_000,
-            topic: TopicConfig::default(),
-            sources: BTreeMap::new(),
-            unused: BTreeMap::new(),
-        }
     }
 }

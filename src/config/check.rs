@@ -1,13 +1,14 @@
 //! Checks that concern several keys.
 
-use super::broker::{BrokerConfig, Source};
-use super::broker_keys::synonym;
-use super::cluster;
+use super::broker::BrokerConfig;
+use super::broker_values::synonym;
 use super::dynamic::CORDONED_LOG_DIRS;
 use super::listener::Listener;
 use super::load::Entry;
 use super::problem::ConfigError;
 use super::security_protocol::SecurityProtocol;
+use super::{Source, cluster};
+use crate::config::Topology;
 
 impl BrokerConfig {
     pub(super) fn check(&self, entries: &[&Entry], errors: &mut Vec<ConfigError>) {
@@ -35,7 +36,7 @@ impl BrokerConfig {
         if let Err(message) = self.check_cordoned(&self.cordoned_log_dirs.join(",")) {
             refuse(CORDONED_LOG_DIRS, message);
         }
-        if self.is_only_broker() {
+        if self.topology() == Topology::BrokerOnly {
             cluster::check(self, &mut refuse);
         } else if self.controller_sockets.is_empty() {
             cluster::check_alone(self, &mut refuse);

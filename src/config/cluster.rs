@@ -1,11 +1,24 @@
 //! The roles of a node. klog is a broker of a cluster, one of its controllers, or both.
 
-use super::broker::{BrokerConfig, Source};
+use super::Source;
+use super::broker::BrokerConfig;
 use super::listener::Listener;
 use super::security_protocol::SecurityProtocol;
 use super::value::InvalidValue;
 
 const RACK_AWARE_SELECTOR: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
+/// The roles of a process.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Topology {
+    /// Broker and controller, without a listener for other nodes.
+    Standalone,
+    /// Broker and controller of a cluster, which may have no other node yet.
+    Combined,
+    /// A broker whose controllers are other processes.
+    BrokerOnly,
+    ControllerOnly,
+}
 
 /// The cluster that a broker joins.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -58,9 +71,10 @@ impl Default for QuorumConfig {
 }
 
 /// Selects the replica that a consumer reads from (KIP-392).
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum ReplicaSelector {
     /// The leader.
+    #[default]
     Leader,
     /// An in-sync replica in the consumer's rack, if there is one.
     RackAware,
@@ -100,9 +114,13 @@ pub(super) const ROLE_KEYS: [&str; 5] = [
 ];
 
 impl BrokerConfig {
-    /// Whether other nodes are the controllers.
-    pub(super) fn is_only_broker(&self) -> bool {
-        self.roles == ["broker"]
+    pub fn topology(&self) -> Topology {
+        match (&self.cluster, &*self.roles) {
+            (Some(_), _) | (_, ["broker"]) => Topology::BrokerOnly,
+            _ if self.controller_sockets.is_empty() => Topology::Standalone,
+            (_, ["controller"]) => Topology::ControllerOnly,
+            _ => Topology::Combined,
+        }
     }
 
     /// Finds the controllers that the node needs, and the listener between its brokers.
@@ -110,7 +128,7 @@ impl BrokerConfig {
     /// # Errors
     /// If the controllers' addresses are missing or invalid.
     pub(super) fn find_cluster(&mut self) -> Result<(), Refusal> {
-        if !self.is_only_broker() {
+        if self.topology() != Topology::BrokerOnly {
             return find_quorum(self);
         }
         // As in Kafka, the default is the name of security.inter.broker.protocol.

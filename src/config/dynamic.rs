@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use super::authorization_keys::AUTHORIZATION_KEYS;
-use super::broker::{BrokerConfig, Source};
-use super::broker_keys::{BROKER_KEYS, SYNONYMS};
-use super::cluster_keys::CLUSTER_KEYS;
+use super::Source;
+use super::broker::BrokerConfig;
+use super::broker_values::SYNONYMS;
 use super::kafka_broker_keys::{Update, kafka_broker_key};
+use super::key_table::{Flag, Row};
 use super::refused_keys::{self, missing_for_change};
 use super::topic::TopicConfig;
 use super::topic_keys::topic_key;
@@ -14,26 +14,6 @@ use super::value::{InvalidValue, list};
 
 /// The log directories that get no new partitions.
 pub const CORDONED_LOG_DIRS: &str = "cordoned.log.dirs";
-
-/// The keys of the broker itself that take effect without a restart. The defaults of topics do so
-/// too.
-const DYNAMIC: &[&str] = &[
-    CORDONED_LOG_DIRS,
-    "follower.replication.throttled.rate",
-    "leader.replication.throttled.rate",
-    "log.cleaner.backoff.ms",
-    "log.cleaner.dedupe.buffer.size",
-    "log.cleaner.io.buffer.load.factor",
-    "log.cleaner.io.max.bytes.per.second",
-    "log.cleaner.threads",
-    "max.connection.creation.rate",
-    "max.connections",
-    "max.connections.per.ip",
-    "num.replica.fetchers",
-    "producer.id.expiration.ms",
-    "replica.alter.log.dirs.io.max.bytes.per.second",
-    "transaction.partition.verification.enable",
-];
 
 /// The keys that Kafka can set only at run time, and those of its authorizer.
 const HIDDEN_UNTIL_SET: &[&str] = &[
@@ -73,13 +53,13 @@ impl BrokerConfig {
 
     /// The names of all keys of a broker, in klog or in Kafka.
     pub fn known_names() -> Vec<&'static str> {
-        let names = BrokerConfig::names().into_iter().chain(DYNAMIC.iter().copied());
+        let names = BrokerConfig::names().into_iter();
         names.chain(SYNONYMS.map(|(name, ..)| name)).chain(refused_keys::names()).collect()
     }
 
     /// Whether a change of the key takes effect while the broker runs.
     pub fn is_dynamic(name: &str) -> bool {
-        DYNAMIC.contains(&name) || topic_key(name).is_some()
+        Row::has(name, Flag::Dynamic) || topic_key(name).is_some()
     }
 
     /// The value and source of an alternative name, such as `log.retention.hours`. `None` for any
@@ -104,7 +84,7 @@ impl BrokerConfig {
         if let Some(set) = self.quotas.set_of_listener(name, value) {
             return set.map(|()| true);
         }
-        match DYNAMIC.contains(&name) {
+        match Row::has(name, Flag::Dynamic) {
             true => self.set_own(name, value).unwrap_or(Ok(())).map(|()| true),
             false => Ok(false),
         }
@@ -138,11 +118,7 @@ pub fn check_dynamic(name: &str, value: &str, of_all: bool) -> Result<(), Invali
     }
     let known = kafka_broker_key(name);
     let is_fixed = known.is_some_and(|key| key.update == Update::No)
-        || BROKER_KEYS
-            .iter()
-            .chain(CLUSTER_KEYS)
-            .chain(AUTHORIZATION_KEYS)
-            .any(|key| key.name == name)
+        || Row::named(name).is_some()
         || name.starts_with("klog.");
     if is_fixed {
         return Err(

@@ -2,11 +2,12 @@
 //! values. klog reports them in `DescribeConfigs`, and checks changes of them. `tests/ci`
 //! compares the table with Kafka's own ConfigDef.
 
+use Update::{Cluster, No, PerBroker};
+
 use super::key::Kind::{self, Boolean, Class, Double, Int, List, Long, Password, Short, String};
 use super::spec::Valid::{self, Any, AtLeast, Between, Words};
 use super::spec::check;
 use super::value::InvalidValue;
-use Update::{Cluster, No, PerBroker};
 
 /// Whether Kafka can change a key while the broker runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,41 +1,93 @@
-//! Declares a table of broker keys: name, type, documentation, and how to parse and format the value.
+//! Makes [`BrokerConfig`] from one row for each key: the field, its default, its documentation,
+//! and how to parse and show its value.
 
-/// Declares a table of keys, with the functions `set` and `get` for their values.
-macro_rules! key_table {
-    ($(#[$attribute:meta])* $table:ident;
-     $($name:literal, $kind:ident, $doc:literal,
-        |$config:ident, $value:ident| $set:expr, |$read:ident| $get:expr;)*) => {
-        $(#[$attribute])*
-        pub const $table: &[$crate::config::Key] = &[$($crate::config::Key {
-            name: $name,
-            kind: $crate::config::Kind::$kind,
-            doc: $doc,
-            dynamic: false,
-        },)*];
+use super::value::InvalidValue;
+use super::{BrokerConfig, Key};
 
-        /// Sets a key. `None` for a key of another table.
-        pub(super) fn set(
-            config: &mut $crate::config::BrokerConfig,
-            name: &str,
-            value: &str,
-        ) -> Option<Result<(), $crate::config::value::InvalidValue>> {
-            match name {
-                $($name => Some((|$config: &mut $crate::config::BrokerConfig, $value: &str| {
-                    $set;
-                    Ok(())
-                })(config, value)),)*
-                _ => None,
-            }
-        }
-
-        /// The value of a key as text. `None` for a key of another table.
-        pub(super) fn get(config: &$crate::config::BrokerConfig, name: &str) -> Option<String> {
-            match name {
-                $($name => Some((|$read: &$crate::config::BrokerConfig| $get.to_string())(config)),)*
-                _ => None,
-            }
-        }
-    };
+/// A key of the broker itself.
+pub(super) struct Row {
+    pub key: Key,
+    pub default: &'static str,
+    pub flags: &'static [Flag],
+    pub set: fn(&mut BrokerConfig, &str) -> Result<(), InvalidValue>,
+    pub get: fn(&BrokerConfig) -> String,
 }
 
-pub(super) use key_table;
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Flag {
+    /// A change takes effect without a restart.
+    Dynamic,
+    /// The key has no effect on a single node.
+    Cluster,
+    /// The field is `None` until the key is set.
+    Unset,
+}
+
+impl Row {
+    pub fn named(name: &str) -> Option<&'static Row> {
+        super::broker::ROWS.iter().find(|row| row.key.name == name)
+    }
+
+    pub fn has(name: &str, flag: Flag) -> bool {
+        Row::named(name).is_some_and(|row| row.flags.contains(&flag))
+    }
+}
+
+/// A row is `"name", Kind, "default" " (remark)" [Flags], field: Type, |v| parse, show |it| text,
+/// "Effect.";`. Remark, flags and `show` are optional. Rows after `@nested` fill a part of a
+/// `derived` field.
+macro_rules! broker_config {
+    (derived { $($(#[$doc:meta])* pub $derived:ident: $derived_type:ty,)* }
+     $($name:literal, $kind:ident, $($default:literal)+ $([$($flag:ident),*])?, $field:ident: $type:ty,
+        |$v:ident| $parse:expr $(, show |$it:ident| $show:expr)?, $effect:literal;)*
+     @nested $($nested:tt)*) => {
+        /// The configuration of a broker. The default is that of `klog serve` without options.
+        #[derive(Clone, PartialEq, Debug)]
+        pub struct BrokerConfig {
+            $(#[doc = concat!("`", $name, "`.")] pub $field: $type,)*
+            $($(#[$doc])* pub $derived: $derived_type,)*
+        }
+
+        impl Default for BrokerConfig {
+            fn default() -> BrokerConfig {
+                let mut config = BrokerConfig {
+                    $($field: Default::default(),)*
+                    $($derived: Default::default(),)*
+                };
+                let unset = super::key_table::Flag::Unset;
+                for row in ROWS.iter().filter(|it| it.default != "empty" && !it.flags.contains(&unset)) {
+                    (row.set)(&mut config, row.default).expect("a default is valid");
+                }
+                config
+            }
+        }
+
+        broker_config! { @rows
+            $($name, $kind, $($default)+ $([$($flag),*])?, $field, |$v| $parse $(, show |$it| $show)?, $effect;)*
+            $($nested)*
+        }
+    };
+    (@rows $($name:literal, $kind:ident, $default:literal $($remark:literal)? $([$($flag:ident),*])?,
+        $($path:ident).+, |$v:ident| $parse:expr $(, show |$it:ident| $show:expr)?, $effect:literal;)*) => {
+        pub(super) static ROWS: &[super::key_table::Row] = &[$(super::key_table::Row {
+            key: super::Key {
+                name: $name,
+                kind: super::Kind::$kind,
+                doc: concat!($effect, " Default: ", $default, $($remark,)? "."),
+                dynamic: false $($(|| matches!(super::key_table::Flag::$flag, super::key_table::Flag::Dynamic))*)?,
+            },
+            default: $default,
+            flags: &[$($(super::key_table::Flag::$flag),*)?],
+            set: |config, $v| {
+                config.$($path).+ = $parse;
+                Ok(())
+            },
+            get: |config| {
+                let value = &config.$($path).+;
+                $(let $it = value; let value = $show;)?
+                value.to_string()
+            },
+        },)*];
+    };
+}
+pub(super) use broker_config;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::security_protocol::SecurityProtocol;
 use super::value::{InvalidValue, list};
+use crate::base::host_port;
 
 /// A listener, written as `NAME://host:port`.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -66,10 +67,7 @@ impl Listener {
 
     /// Formats the address as `host:port`, with brackets around an IPv6 address.
     pub fn address(&self) -> String {
-        match self.host.contains(':') {
-            true => format!("[{}]:{}", self.host, self.port),
-            false => format!("{}:{}", self.host, self.port),
-        }
+        host_port(&self.host, self.port)
     }
 }
 

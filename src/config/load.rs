@@ -2,12 +2,10 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::authorization_keys::{self, AUTHORIZATION_KEYS};
-use super::broker::{BrokerConfig, Source};
-use super::broker_keys::{self, BROKER_KEYS, coarseness, synonym};
-use super::cluster;
-use super::cluster_keys::{self, CLUSTER_KEYS};
+use super::broker::{BrokerConfig, ROWS};
+use super::broker_values::{coarseness, synonym};
 use super::key::Key;
+use super::key_table::{Flag, Row};
 use super::listener::Listener;
 use super::problem::ConfigError;
 use super::security_keys::SECURITY_KEYS;
@@ -15,6 +13,8 @@ use super::security_protocol::SecurityProtocol;
 use super::topic_keys::{TOPIC_KEYS, broker_key, topic_key};
 use super::unused_keys::{Accepted, UnusedKeys};
 use super::value::InvalidValue;
+use super::{Source, cluster};
+use crate::config::Topology;
 
 /// A file with more problems or unknown keys is probably not a broker's configuration.
 const MAX_PROBLEMS: usize = 100;
@@ -77,9 +77,10 @@ impl BrokerConfig {
             errors.push((at, ConfigError { key: key.into(), origin, message }));
         }
         let (mut without_effect, mut unknown) = (Vec::new(), Vec::new());
-        let drops_listeners = !config.is_only_broker() && config.separate_controller_listeners();
-        if !config.is_only_broker() && config.controller_sockets.is_empty() {
-            let needs_cluster = |key: &str| CLUSTER_KEYS.iter().any(|it| it.name == key);
+        let drops_listeners =
+            config.topology() != Topology::BrokerOnly && config.separate_controller_listeners();
+        if config.topology() == Topology::Standalone {
+            let needs_cluster = |key: &str| Row::has(key, Flag::Cluster);
             let set = entries.iter().filter(|(_, entry)| needs_cluster(&entry.key));
             without_effect.extend(set.map(|(at, entry)| (*at, entry.key.clone())));
         }
@@ -189,9 +190,8 @@ impl BrokerConfig {
 
     /// Sets a key of the broker itself. `None` for any other key.
     pub(super) fn set_own(&mut self, name: &str, value: &str) -> Option<Result<(), InvalidValue>> {
-        broker_keys::set(self, name, value)
-            .or_else(|| cluster_keys::set(self, name, value))
-            .or_else(|| authorization_keys::set(self, name, value))
+        Row::named(name)
+            .map(|row| (row.set)(self, value))
             .or_else(|| self.quotas.set_of_listener(name, value))
             .or_else(|| self.security.set(name, value))
     }
@@ -200,10 +200,7 @@ impl BrokerConfig {
     pub fn get(&self, key: &str) -> Option<String> {
         match topic_key(key) {
             Some(topic_key) => self.topic.get(topic_key),
-            None => broker_keys::get(self, key)
-                .or_else(|| cluster_keys::get(self, key))
-                .or_else(|| authorization_keys::get(self, key))
-                .or_else(|| self.security.get(key)),
+            None => Row::named(key).map(|row| (row.get)(self)).or_else(|| self.security.get(key)),
         }
     }
 
@@ -212,13 +209,16 @@ impl BrokerConfig {
         self.sources.get(key).cloned().unwrap_or(Source::Default)
     }
 
+    /// The keys of the broker itself, without the defaults of topics.
+    pub fn own_keys() -> impl Iterator<Item = &'static Key> {
+        ROWS.iter().map(|row| &row.key).chain(SECURITY_KEYS)
+    }
+
     /// All keys of a broker, sorted by name. The defaults of topics have the broker's names.
     pub fn keys() -> Vec<Key> {
         let of_topics =
             TOPIC_KEYS.iter().filter_map(|key| Some(Key { name: broker_key(key.name)?, ..*key }));
-        let own = BROKER_KEYS.iter().chain(CLUSTER_KEYS).chain(AUTHORIZATION_KEYS);
-        let own = own.chain(SECURITY_KEYS).copied();
-        let mut keys: Vec<Key> = own.chain(of_topics).collect();
+        let mut keys: Vec<Key> = BrokerConfig::own_keys().copied().chain(of_topics).collect();
         keys.sort_unstable_by_key(|key| key.name);
         keys
     }

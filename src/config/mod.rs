@@ -4,12 +4,11 @@
 //! [`parse_yaml`] and [`parse_properties`] turn a file into [`Entry`]s, and [`BrokerConfig::load`]
 //! turns these into a [`BrokerConfig`]. klog refuses an invalid value and never repairs it.
 
-mod authorization_keys;
+mod authorization;
 mod broker;
-mod broker_keys;
+mod broker_values;
 mod check;
 mod cluster;
-mod cluster_keys;
 #[cfg(test)]
 mod cluster_tests;
 mod dynamic;
@@ -41,11 +40,9 @@ mod unused_keys;
 mod unused_topic_keys;
 mod value;
 
-pub use authorization_keys::{AUTHORIZATION_KEYS, STANDARD_AUTHORIZER};
-pub use broker::{BrokerConfig, Source};
-pub use broker_keys::BROKER_KEYS;
-pub use cluster::{ClusterConfig, QuorumConfig, ReplicaSelector};
-pub use cluster_keys::CLUSTER_KEYS;
+pub use authorization::STANDARD_AUTHORIZER;
+pub use broker::BrokerConfig;
+pub use cluster::{ClusterConfig, QuorumConfig, ReplicaSelector, Topology};
 pub use dynamic::{CORDONED_LOG_DIRS, check_dynamic};
 pub use group_keys::{ConsumerGroupConfig, GROUP_KEYS, group_key};
 pub use kafka_broker_keys::{KAFKA_BROKER_KEYS, KafkaBrokerKey, Update, kafka_broker_key};
@@ -53,7 +50,7 @@ pub use key::{Key, Kind};
 pub use listener::Listener;
 pub use load::{Entry, Loaded};
 pub use metrics::MetricsSecurity;
-pub use problem::ConfigError;
+pub use problem::{ConfigError, Source};
 pub use quotas::QuotaConfig;
 pub use security::SecurityConfig;
 pub use security_keys::SECURITY_KEYS;

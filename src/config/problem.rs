@@ -1,7 +1,5 @@
 //! Errors in a configuration.
 
-use super::broker::Source;
-
 /// One error in a configuration.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{}{key}: {message}", match origin { Source::File { line } => format!("line {line}: "), _ => String::new() })]
@@ -22,4 +20,20 @@ impl std::fmt::Display for Source {
             Source::CommandLine => f.write_str("command line"),
         }
     }
+}
+
+/// The source of a value.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Source {
+    /// klog's default.
+    Default,
+    /// The config file.
+    File {
+        /// The line, counted from 1.
+        line: usize,
+    },
+    /// A `KAFKA_*` variable.
+    Environment,
+    /// The command line.
+    CommandLine,
 }

@@ -13,6 +13,7 @@ use super::security_keys::security_key;
 use super::security_protocol::SecurityProtocol;
 use super::value::InvalidValue;
 use crate::base::Secret;
+use crate::config::Topology;
 
 /// Kafka reads this key only with the prefix of a mechanism.
 const JAAS: &str = "sasl.jaas.config";
@@ -216,7 +217,7 @@ impl BrokerConfig {
         let own = self.listeners.iter().chain(&self.controller_sockets);
         let mut protocols =
             own.filter(is_meant).filter(accepts_tokens).filter_map(|it| self.protocol_of(it));
-        let is_alone = self.cluster.is_none() && self.controller_sockets.is_empty();
+        let is_alone = self.topology() == Topology::Standalone;
         match key.name {
             name if BETWEEN_NODES.contains(&name) => !is_alone,
             JAAS if mechanism.is_none() => false,

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::broker::Source;
+use super::Source;
 use super::load::Entry;
 use super::problem::ConfigError;
 use crate::base::{self, Property};

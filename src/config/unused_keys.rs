@@ -2,7 +2,7 @@
 //! are unknown.
 
 use super::broker::BrokerConfig;
-use super::broker_keys::SYNONYMS;
+use super::broker_values::SYNONYMS;
 use super::kafka_broker_keys::kafka_broker_key;
 use super::load::{Entry, is_quoted};
 use super::prefix;

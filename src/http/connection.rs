@@ -16,6 +16,7 @@ use hyper::header::{
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::TokioIo;
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -23,7 +24,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::stream::Stream;
 use super::{Page, PageRequest, PageSource};
 use crate::base::Secret;
 
@@ -87,7 +87,7 @@ async fn exchange<S: PageSource>(
     let served = http1::Builder::new()
         .keep_alive(false)
         .max_buf_size(MAX_REQUEST_BYTES)
-        .serve_connection(Stream(&mut stream), service_fn(answer));
+        .serve_connection(TokioIo::new(&mut stream), service_fn(answer));
     match timeout_at(end, served).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => tracing::debug!(%error, "cannot parse an HTTP request"),

@@ -7,7 +7,6 @@
 //! connections, the next one replaces the oldest. Request bodies are never read.
 
 mod connection;
-mod stream;
 
 use std::collections::VecDeque;
 use std::future::Future;

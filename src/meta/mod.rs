@@ -14,6 +14,7 @@ mod configs;
 mod controllers;
 mod dir_assignments;
 mod directories;
+mod effective_configs;
 mod elections;
 mod features;
 mod image;
@@ -43,6 +44,9 @@ pub use configs::{
     ConfigOp, ConfigScope, MAX_CONFIG_BYTES, change_configs, check_new_topic, topic_defaults,
 };
 pub use directories::{DirLoad, ReplicaDir};
+pub use effective_configs::{
+    GROUP_RESOURCE, effective_config, group_config, verifies_transactions,
+};
 pub use features::{CHANGEABLE_VOTERS, FeatureChange, raises_kraft_version, remove_newer_fields};
 pub use image::{ConfigResource, Image, ReplayError, ResourceKind, Topic};
 pub use min_isr::cluster_min_isr;

@@ -16,6 +16,8 @@
 mod connection_limits;
 mod file_descriptors;
 mod frame;
+mod http_client;
+mod link;
 mod listener;
 mod local_host;
 mod log_rate_limiter;
@@ -39,12 +41,14 @@ use tokio::net::TcpStream;
 pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit, LimitReached};
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 pub use frame::{Frame, FrameError, FrameLimits};
+pub use http_client::{HttpAnswer, HttpError, HttpRequest};
+pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use memory_pool::{MemoryPool, PooledBytes};
 pub use oauth::{
-    HttpError, HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, read_keys, tls_of_issuer,
+    HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, read_keys, tls_of_issuer,
 };
 pub use rate_limiter::ClientRateLimiter;
 pub use request_connection::{

@@ -11,9 +11,11 @@ mod lock;
 mod real;
 pub mod sim;
 mod slice;
+mod tasks;
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+use std::time::Instant;
 
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
@@ -21,12 +23,19 @@ pub use real::RealDisk;
 #[cfg(test)]
 pub use slice::tests::evict;
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
+pub use tasks::Tasks;
 
 use crate::base::Millis;
 
 pub trait Clock: Send + Sync + std::fmt::Debug {
     /// Wall-clock time.
     fn now(&self) -> Millis;
+}
+
+/// The steady clock of this process, in ms. Unlike the wall clock, it never jumps.
+pub fn steady_ms() -> i64 {
+    static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
+    i64::try_from(STARTED.elapsed().as_millis()).unwrap_or(i64::MAX)
 }
 
 /// A source of random bytes.

@@ -56,7 +56,7 @@ pub enum JoinError {
     Connection(#[from] ConnectionError),
     #[error("cannot connect to the controller at {0}")]
     Controller(String, #[source] ConnectionError),
-    #[error("the node at {0} serves no other nodes")]
+    #[error("the node at {0} has no controller listener")]
     Alone(String),
 }
 

@@ -13,6 +13,7 @@ use crate::config::TopicConfig;
 use crate::log::{AppendError, Log, LogDir, SpaceReserve, StorageError, file_names};
 use crate::meta::{Image, MetadataRecord, remove_newer_fields};
 use crate::os::{Disk, Os};
+use crate::quorum::replay::summarize;
 use crate::raft::{AppendedBatch, ElectionState, LogEnd};
 use crate::record::control::ControlRecord;
 use crate::record::{Batch, BatchBuilder, BatchOptions, Checked, records, split_fetched};
@@ -237,25 +238,7 @@ impl MetadataLog {
     /// # Errors
     /// `Damaged`.
     pub(super) fn summary_of(&self, batch: &Batch) -> Result<AppendedBatch, StartError> {
-        let header = batch.header();
-        let epoch = LeaderEpoch::from_wire(header.partition_leader_epoch);
-        let end = header.last_offset().checked_add(1).and_then(Offset::from_wire);
-        let (Some(epoch), Some(end)) = (epoch, end) else {
-            return Err(self.damaged(format!("offset {} has no epoch", header.base_offset)));
-        };
-        let mut control = Vec::new();
-        if header.is_control() {
-            let damaged = |error: String| self.damaged(error);
-            for record in records(batch, snapshot::MAX_BATCH_BYTES)
-                .map_err(|error| damaged(error.to_string()))?
-            {
-                let record = record.map_err(|error| damaged(error.to_string()))?;
-                let content = ControlRecord::parse(record.key.as_ref(), record.value.as_ref())
-                    .map_err(|error| damaged(error.to_string()))?;
-                control.push((Offset::new(record.offset), content));
-            }
-        }
-        Ok(AppendedBatch { epoch, end, control })
+        summarize(batch).map_err(|error| self.damaged(error))
     }
 
     /// Flushes the log.

@@ -13,6 +13,7 @@ mod load;
 mod memory;
 mod metadata_log;
 mod observer;
+mod peers;
 mod published;
 mod replay;
 mod snapshot;
@@ -33,8 +34,7 @@ pub use join::{JoinError, JoinLinks, JoinableCluster, find_cluster};
 pub use memory::{Memory, has_no_metadata, is_rejoining};
 pub use observer::find_cluster_id;
 pub use observer::{
-    ControllerError, ControllerLink, ControllerRequest, Leader, Observer, ObserverSettings,
-    ReadProblem,
+    ControllerError, ControllerLink, ControllerRequest, Observer, ObserverSettings,
 };
 pub use replay::ApplyError;
 pub use snapshot::{SnapshotError, SnapshotId};
@@ -71,6 +71,9 @@ impl SubmitError {
         }
     }
 }
+
+/// A leader does not answer a fetch with its own id.
+const TWIN: &str = "another node has this node.id: the active controller; stop this one, or give it a new id and directory";
 
 /// The topic of the metadata log.
 pub const METADATA_TOPIC: &str = "__cluster_metadata";

@@ -1,13 +1,14 @@
 //! The state that a metadata store shows to the other parts of the node.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI16};
+use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
 
 use arc_swap::ArcSwap;
 use tokio::sync::watch;
 
-use super::observer::Leader;
+use crate::base::host_port;
 use crate::meta::Image;
+use crate::raft::Raft;
 
 #[derive(Debug)]
 pub struct Published {
@@ -20,6 +21,15 @@ pub struct Published {
     pub kraft_version: AtomicI16,
     /// See [`super::MetadataStore::is_current`].
     pub is_current: AtomicBool,
+}
+
+/// The active controller.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Leader {
+    pub id: i32,
+    pub epoch: i32,
+    /// `host:port`
+    pub address: String,
 }
 
 /// An image, and the end of the log that it contains.
@@ -53,13 +63,20 @@ impl Published {
         }
     }
 
-    pub fn set_leader(&self, leader: Option<&Leader>) {
-        self.leader.send_if_modified(|known| {
-            let is_new = known.as_ref() != leader;
-            if is_new {
-                *known = leader.cloned();
-            }
-            is_new
+    pub fn set_quorum(&self, raft: &Raft) {
+        let quorum = (raft.epoch().get(), raft.high_watermark().get());
+        if **self.quorum.load() != quorum {
+            self.quorum.store(Arc::new(quorum));
+        }
+        self.kraft_version.store(raft.voters().kraft_version(), Ordering::Relaxed);
+    }
+
+    pub fn set_leader(&self, id: Option<i32>, raft: &Raft) {
+        let leader = id.zip(raft.leader_address()).map(|(id, at)| Leader {
+            id,
+            epoch: raft.epoch().get(),
+            address: host_port(&at.host, at.port),
         });
+        self.leader.send_if_modified(|known| std::mem::replace(known, leader.clone()) != leader);
     }
 }

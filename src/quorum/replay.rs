@@ -1,9 +1,11 @@
 //! Applies batches of the metadata log to an image.
 
 use super::snapshot::MAX_BATCH_BYTES;
+use crate::base::{LeaderEpoch, Offset};
 use crate::meta::{Image, MetadataRecord, RecordError, ReplayError};
+use crate::raft::AppendedBatch;
 use crate::record::control::{ControlError, ControlRecord};
-use crate::record::{Batch, BatchError, ReadRecordsError, records};
+use crate::record::{Batch, BatchError, ReadRecordsError, Record, records};
 
 /// The reason why a batch of the metadata log cannot be applied.
 #[derive(Debug, thiserror::Error)]
@@ -16,6 +18,8 @@ pub enum ApplyError {
     Control { offset: i64, source: ControlError },
     #[error("offset {offset}: {source}")]
     Record { offset: i64, source: RecordError },
+    #[error("offset {0} has no epoch")]
+    NoEpoch(i64),
     /// The records contradict each other, or belong to a newer Kafka.
     #[error("offset {offset}: {source}")]
     Replay { offset: i64, source: ReplayError },
@@ -47,4 +51,22 @@ pub fn apply_batch(
         image.replay(&record).map_err(|source| ApplyError::Replay { offset, source })?;
     }
     Ok(has_changed)
+}
+
+/// The summary of a batch for the quorum.
+pub fn summarize(batch: &Batch) -> Result<AppendedBatch, ApplyError> {
+    let header = batch.header();
+    let epoch = LeaderEpoch::from_wire(header.partition_leader_epoch);
+    let end = header.last_offset().checked_add(1).and_then(Offset::from_wire);
+    let (epoch, end) = epoch.zip(end).ok_or(ApplyError::NoEpoch(header.base_offset))?;
+    let mut control = Vec::new();
+    if header.is_control() {
+        for record in records(batch, MAX_BATCH_BYTES)? {
+            let Record { offset, key, value, .. } = record?;
+            let content = ControlRecord::parse(key.as_ref(), value.as_ref());
+            let content = content.map_err(|source| ApplyError::Control { offset, source })?;
+            control.push((Offset::new(offset), content));
+        }
+    }
+    Ok(AppendedBatch { epoch, end, control })
 }

@@ -2,14 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use super::replay::ApplyError;
+use super::snapshot::SnapshotError;
+use crate::base::{Offset, quoted, with_causes};
 use crate::log::{AppendError, OpenError, ReadError, StorageError};
 use crate::meta::ReplayError;
 use crate::record::BuildError;
-
-use super::observer::ReadProblem;
-use super::replay::ApplyError;
-use super::snapshot::SnapshotError;
-use crate::base::{Offset, quoted};
 
 /// The reason why the metadata store does not start.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +25,7 @@ pub enum StartError {
     },
     /// Other nodes belong to the quorum, and could not reach this one.
     #[error(
-        "the metadata in {path} belongs to a quorum of controllers {voters:?}, but this node has no listener for them: add it to listeners and controller.listener.names, with PLAINTEXT", path = path.display()
+        "the metadata in {path} belongs to a quorum of controllers {voters:?}, but this node has no listener for them: add it to listeners and controller.listener.names", path = path.display()
     )]
     Voters { path: PathBuf, voters: Vec<i32> },
     /// The configuration names other voters than the directory knows.
@@ -66,9 +64,12 @@ pub enum StartError {
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The controllers' metadata log cannot be followed.
-    #[error(transparent)]
-    Observe(#[from] ReadProblem),
+    #[error("cluster id mismatch: expected {0}, but the controllers belong to another cluster")]
+    OtherCluster(String),
+    #[error(
+        "the controllers lost metadata: this node has applied it up to offset {committed}, but the log of the leader differs from offset {common} on"
+    )]
+    Diverged { committed: Offset, common: Offset },
     /// A batch of the controllers' metadata log cannot be applied.
     #[error("cannot apply the cluster's metadata: {0}")]
     Apply(#[from] ApplyError),
@@ -95,4 +96,11 @@ impl StartError {
             other => other,
         }
     }
+}
+
+/// A node that continues with a gap in its metadata serves wrong data, and nobody notices.
+pub(super) fn end_process(error: &StartError) -> ! {
+    let error = with_causes(error);
+    tracing::error!(error, "stopping this node at once: the cluster's metadata cannot be applied");
+    std::process::exit(1)
 }

@@ -138,3 +138,13 @@ pub struct Chunk {
     pub position: u64,
     pub bytes: Bytes,
 }
+
+impl Response {
+    /// The leader's high watermark, if this answers a fetch.
+    pub fn high_watermark(&self) -> Option<Offset> {
+        match self.body {
+            Body::Fetch { high_watermark, .. } if self.error == ErrorCode::None => high_watermark,
+            _ => None,
+        }
+    }
+}

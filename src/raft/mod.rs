@@ -42,7 +42,7 @@ pub use log_summary::{LogEnd, LogSummary};
 pub use messages::{
     Address, Body, Chunk, Endpoints, Fetch, FetchSnapshot, Fetched, NodeId, Request, Response, Vote,
 };
-pub use protocol::{Dialect, QuorumApi};
+pub use protocol::{QuorumApi, QuorumIdentity};
 pub use quorum_state::{ElectionState, QuorumStateError};
 pub use role::Role;
 pub use voters::{ReplicaKey, VoterHistory, VoterSet};

@@ -61,3 +61,16 @@ impl Replica {
         }
     }
 }
+
+impl Replica {
+    /// The answer to a producer with `acks=all` whose records are in the log.
+    ///
+    /// # Errors
+    /// `NotEnoughReplicasAfterAppend`; `NotLeader`.
+    pub fn acknowledgement(&self) -> Result<(), AppendError> {
+        self.require_min_isr().map_err(|error| match error {
+            AppendError::NotEnoughReplicas { .. } => AppendError::NotEnoughReplicasAfterAppend,
+            other => other,
+        })
+    }
+}

@@ -9,6 +9,7 @@
 mod append;
 mod assignment;
 mod comparison;
+mod fetch;
 mod follower;
 mod future;
 mod isr_change;
@@ -20,6 +21,7 @@ mod tests;
 pub use append::AppendError;
 pub use assignment::Assignment;
 pub use comparison::{Compared, Comparison};
+pub use fetch::{Reader, check_epoch};
 pub use follower::{Applied, ApplyError, FetchPosition, LeaderData};
 pub use future::{CopyStep, FutureReplica, LogBounds};
 pub use isr_change::{IsrAnswer, IsrChange};

@@ -121,6 +121,15 @@ macro_rules! message {
                 $($crate::wire::Value::error_codes(&self.$field, stringify!($field), see);)*
             }
 
+            fn failed(code: $crate::base::ErrorCode) -> $name {
+                #[allow(unused_mut)] // some structures have no fields
+                let (mut message, _) = ($name::default(), code);
+                $(if stringify!($field) == "error_code" {
+                    $crate::wire::Value::set_code(&mut message.$field, code.to_wire());
+                })*
+                message
+            }
+
             fn throttle_time(&mut self) -> Option<&mut i32> {
                 $(if stringify!($field) == "throttle_time_ms" {
                     return $crate::wire::Value::as_i32(&mut self.$field);

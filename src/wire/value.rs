@@ -62,6 +62,8 @@ pub trait Value: Sized {
     /// [`Fields::error_codes`](super::Fields::error_codes).
     #[inline]
     fn error_codes(&self, _field: &str, _see: &mut impl FnMut(i16)) {}
+    /// Sets the value, if it can hold an error code.
+    fn set_code(&mut self, _code: i16) {}
     /// The value, if it is a number of this type.
     fn as_i32(&mut self) -> Option<&mut i32> {
         None
@@ -107,7 +109,7 @@ impl<T: Nullable> Value for Option<T> {
 
 /// Implements [`Value`] for numbers.
 macro_rules! numbers {
-    ($($rust:ty, $ty:ident, $put:ident, $get:ident $(, $more:item)?;)*) => {$(
+    ($($rust:ty, $ty:ident, $put:ident, $get:ident $(, $more:item)*;)*) => {$(
         impl Value for $rust {
             const TYPE: &'static Type = &Type::$ty;
             fn put(&self, _: Wire, out: &mut Encoder) -> Result<(), PutError> {
@@ -117,7 +119,7 @@ macro_rules! numbers {
             fn get(_: Wire, input: &mut Input) -> Result<$rust, GetError> {
                 Ok(input.$get()?)
             }
-            $($more)?
+            $($more)*
         }
     )*};
 }
@@ -125,6 +127,9 @@ macro_rules! numbers {
 numbers! {
     i8, I8, put_i8, i8;
     i16, I16, put_i16, i16,
+        fn set_code(&mut self, code: i16) {
+            *self = code;
+        },
         #[inline]
         fn error_codes(&self, field: &str, see: &mut impl FnMut(i16)) {
             if field == "error_code" {

@@ -14,7 +14,7 @@ use crate::logging::{self, LogArgs};
 use crate::output::{LineFormat, LogWriter, Progress, Stdout, count, items};
 use crate::signals::interruptible;
 
-/// Run klog in a simulated cluster with faults, and check what must hold
+/// Run klog in a simulated cluster with faults, and check its invariants
 ///
 /// The code of klog runs on simulated disks, with a simulated network and clock, through power
 /// cuts, kills, lost messages and elections. It opens no socket and writes no file. The seed decides

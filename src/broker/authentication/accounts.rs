@@ -8,7 +8,7 @@ use crate::auth::{
     TokenOwner,
 };
 use crate::base::Secret;
-use crate::broker::node::Node;
+use crate::broker::server::Server;
 use crate::meta::Image;
 use crate::net::ListenerName;
 use crate::os::Os;
@@ -25,13 +25,13 @@ pub struct BrokerAccounts {
 }
 
 impl BrokerAccounts {
-    pub fn new(node: &Node, listener: &ListenerName) -> BrokerAccounts {
-        let (store, tokens) = (Some(node.store.clone()), node.token_logins.clone());
+    pub fn new(server: &Server, listener: &ListenerName) -> BrokerAccounts {
+        let (store, tokens) = (Some(server.store.clone()), server.token_logins.clone());
         BrokerAccounts {
-            sasl: of_listener(&node.sasl, listener),
+            sasl: of_listener(&server.sasl, listener),
             store,
             tokens,
-            os: node.os.clone(),
+            os: server.os.clone(),
         }
     }
 

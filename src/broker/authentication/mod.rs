@@ -22,6 +22,7 @@ pub use self::accounts::BrokerAccounts;
 pub use self::node_tokens::node_tokens;
 pub use self::settings::{SaslListeners, SaslSettings, mechanism, sasl_listeners};
 pub use self::token_logins::TokenLogins;
+
 use super::reply::{Answer, frame};
 use crate::auth::{
     Accounts, LoginRefused, Principal, SaslMechanism, SaslServer, ServerToken, TokenFault,

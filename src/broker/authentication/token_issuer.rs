@@ -10,8 +10,7 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::auth::IssuerKeysFault;
-use crate::auth::{IssuerKeys, JaasLogin, TokenFault, TokenOwner, TokenRules};
+use crate::auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
 use crate::base::Millis;
 use crate::config::SecurityConfig;
 use crate::net::{KeysError, OAuthUrl, Tls, read_keys, tls_of_issuer};
@@ -151,7 +150,7 @@ impl TokenIssuer {
     }
 
     /// Reads the keys at once and then regularly, until the broker stops.
-    pub async fn run(self: Arc<Self>, stopping: CancellationToken) {
+    pub async fn run(self: Arc<Self>) {
         let (first, longest) = self.backoff;
         let mut backoff = first;
         loop {
@@ -159,10 +158,7 @@ impl TokenIssuer {
                 let _reading = self.reading.lock().await;
                 self.read().await
             };
-            let read = tokio::select! {
-                read = read => read,
-                () = stopping.cancelled() => return,
-            };
+            let read = read.await;
             let pause = match read {
                 Ok(_) => {
                     backoff = first;
@@ -177,10 +173,7 @@ impl TokenIssuer {
                     pause
                 }
             };
-            tokio::select! {
-                () = tokio::time::sleep(pause) => {}
-                () = stopping.cancelled() => return,
-            }
+            tokio::time::sleep(pause).await;
         }
     }
 

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use crate::auth::{
     DelegationOwner, Principal, SaslMechanism, ScramCredential, token_credential, token_hmac,
 };
-use crate::base::{Millis, Secret};
+use crate::base::{Millis, Secret, millis};
 use crate::meta::{Image, is_token_expired};
 
 /// With fewer credentials, none is removed.
@@ -57,7 +57,7 @@ impl TokenLogins {
     pub fn owner(&self, image: &Image, id: &str, now: Millis) -> Option<DelegationOwner> {
         let token = image.token(id).filter(|token| !is_token_expired(token, now))?;
         let left = token.expiration_timestamp.min(token.max_timestamp).saturating_sub(now.0);
-        let left = Duration::from_millis(u64::try_from(left).unwrap_or(0));
+        let left = millis(left);
         Some(DelegationOwner { principal: Principal::parse(&token.owner)?, left })
     }
 }

@@ -4,13 +4,12 @@
 use std::fmt;
 use std::net::IpAddr;
 
+use super::Right;
 use crate::auth::{
     Acl, Operation, PatternType, Permission, Principal, ResourceType, Verdict, WILDCARD, target,
 };
 use crate::base::quoted;
 use crate::net::ClientLogLimiter;
-
-use super::rights::Right;
 
 /// The target of the audit log's lines.
 pub const AUDIT: &str = "klog::audit";
@@ -143,8 +142,8 @@ fn command(verb: &str, acl: &Acl) -> String {
 mod tests {
     use std::sync::Arc;
 
-    use super::super::rights::{FETCH, REPLICATE};
     use super::*;
+    use crate::broker::table::{FETCH, REPLICATE};
 
     #[test]
     fn remedy_is_a_command_that_a_shell_can_run() {

@@ -1,40 +1,33 @@
 //! Authorization: decides what a client may do, before a handler sees the request.
 //!
-//! Each request has a [`Guarded`] implementation, without which it cannot be in the table of served
-//! APIs. The implementation takes the refused parts out of the request, and adds their errors to the
+//! Each request has a [`Guarded`] implementation: from its row in the table of APIs, or
+//! beside its handler. The implementation takes the refused parts out of the request, and adds their errors to the
 //! response. An item of a list stays only with a [`Pass`], which only a successful check makes, so the
 //! handler never decides about rights. Without an authorizer, only the limit on repetitions applies.
 
 mod audit;
-mod cluster;
-mod configs;
-mod group_offsets;
-mod groups;
-mod metadata;
-mod offsets;
 mod operations;
-mod produce;
-pub mod rights;
-mod tokens;
-mod topics;
-mod transactions;
+mod right;
 
 use std::collections::HashSet;
 use std::hash::Hash;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+pub use self::operations::{CLUSTER_OPERATIONS, GROUP_OPERATIONS, TOPIC_OPERATIONS};
+pub use self::right::Right;
+
 use self::audit::{Question, Reason};
-use self::rights::Right;
-use super::dispatch::{Call, Origin};
+use super::dispatch::Call;
 use super::node::Node;
+use super::origin::Origin;
 use super::reply::Reply;
 use crate::auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
 use crate::base::{ErrorCode, TopicId};
 use crate::config::BrokerConfig;
 use crate::meta::Image;
 use crate::net::ClientLogLimiter;
-use crate::wire::Request;
+use crate::wire::{Fields, Request};
 
 /// A resource name that Kafka asks about to find out whether a client may use any resource.
 const ANY_NAME: &str = "hardcode";
@@ -69,17 +62,17 @@ impl Authorizer {
 /// The rights of the client of one request.
 #[derive(Clone, Debug)]
 pub struct Access {
-    node: Arc<Node>,
-    image: Arc<Image>,
-    principal: Principal,
+    pub node: Arc<Node>,
+    pub image: Arc<Image>,
+    pub principal: Principal,
     address: IpAddr,
     is_super: bool,
     is_loaded: bool,
     api: &'static str,
-    version: i16,
+    pub version: i16,
     /// Whether the request came to a listener for the nodes of the cluster.
-    for_controller: bool,
-    may_use_tokens: bool,
+    pub for_controller: bool,
+    pub may_use_tokens: bool,
 }
 
 impl Access {
@@ -94,7 +87,7 @@ impl Access {
             is_loaded,
             principal: origin.principal.clone(),
             address: origin.peer.ip(),
-            for_controller: node.has_controller_at(&origin.listener),
+            for_controller: origin.is_for_controller,
             may_use_tokens: origin.may_use_tokens(),
             node: node.clone(),
             image,
@@ -110,14 +103,23 @@ impl Access {
         allowed
     }
 
+    /// Allows or refuses a request as a whole.
+    pub fn require<T: Fields>(&self, right: Right, name: &str) -> Checked<T> {
+        if self.allows(right, name) {
+            Checked::Allowed
+        } else {
+            Checked::Refused(T::failed(right.error()))
+        }
+    }
+
     /// As [`Self::allows`], for an item of a request.
-    fn check(&self, right: Right, name: &str) -> Result<Pass, ErrorCode> {
+    pub fn check(&self, right: Right, name: &str) -> Result<Pass, ErrorCode> {
         if self.allows(right, name) { Ok(Pass(())) } else { Err(right.error()) }
     }
 
     /// Checks a topic that a request names by its id if `by_id`, else by its name. The topic of an
     /// unknown id may appear before the handler runs, so the id does not pass.
-    fn check_topic(
+    pub fn check_topic(
         &self,
         right: Right,
         by_id: bool,
@@ -152,7 +154,7 @@ impl Access {
     }
 
     /// Whether the client may do an operation on at least one resource of the type.
-    fn permits_any(&self, right: Right) -> bool {
+    pub fn permits_any(&self, right: Right) -> bool {
         let client = Client { principal: &self.principal, address: self.address };
         let find = || self.image.acls().decide_for_any(client, right.operation, right.resource);
         self.permits(right, ANY_NAME) || self.is_loaded && find().is_some()
@@ -183,13 +185,13 @@ impl Access {
     }
 
     /// The name of a topic that the request names by id; `None` if no topic has the id.
-    fn topic_name(&self, id: TopicId) -> Option<&str> {
+    pub fn topic_name(&self, id: TopicId) -> Option<&str> {
         self.image.topic_by_id(id).map(|topic| topic.name.as_str())
     }
 }
 
 /// The proof that an item of a request has passed its check.
-struct Pass(());
+pub struct Pass(());
 
 /// Adds to a response what the client may not see or do.
 type Completion<T> = Box<dyn FnOnce(&mut T) + Send>;
@@ -207,7 +209,7 @@ pub enum Checked<T> {
 }
 
 impl<T> Checked<T> {
-    fn partly(complete: impl FnOnce(&mut T) + Send + 'static) -> Checked<T> {
+    pub fn partly(complete: impl FnOnce(&mut T) + Send + 'static) -> Checked<T> {
         Checked::Partly(Box::new(complete))
     }
 }
@@ -242,7 +244,7 @@ where
 }
 
 /// Takes the items without a pass out of a list, each with its error code.
-fn take_refused<T>(
+pub fn take_refused<T>(
     items: &mut Vec<T>,
     mut check: impl FnMut(&T) -> Result<Pass, ErrorCode>,
 ) -> Vec<(T, i16)> {
@@ -253,24 +255,24 @@ fn take_refused<T>(
 }
 
 /// The number of items that equal an earlier one.
-fn count_repetitions<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> usize {
+pub fn count_repetitions<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> usize {
     let mut seen = HashSet::new();
     keys.into_iter().filter_map(|key| seen.replace(key)).count()
 }
 
 /// Kafka refuses a repeated item before it looks at the rights.
-fn unless_repeated(is_repeated: bool, code: ErrorCode) -> ErrorCode {
+pub fn unless_repeated(is_repeated: bool, code: ErrorCode) -> ErrorCode {
     if is_repeated { ErrorCode::InvalidRequest } else { code }
 }
 
 /// The items that occur more than once.
-fn repeated<K: Eq + Hash>(keys: impl Iterator<Item = K>) -> HashSet<K> {
+pub fn repeated<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> HashSet<K> {
     let mut seen = HashSet::new();
-    let mut repeated = HashSet::new();
-    for key in keys {
-        if let Some(key) = seen.replace(key) {
-            repeated.insert(key);
-        }
-    }
-    repeated
+    keys.into_iter().filter_map(|key| seen.replace(key)).collect()
+}
+
+/// A repeated topic has one result.
+pub fn keep_first<T, K: Eq + Hash>(refused: &mut Vec<(T, i16)>, key: impl Fn(&T) -> K) {
+    let mut seen = HashSet::new();
+    refused.retain(|(topic, _)| seen.insert(key(topic)));
 }

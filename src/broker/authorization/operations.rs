@@ -1,10 +1,17 @@
 //! The operations that a client may do with a resource, as responses list them (KIP-430).
 
-use super::Access;
-use super::rights::{Right, SEE_CLUSTER};
+use super::{Access, Right};
 use crate::auth::{CLUSTER_NAME, Operation, ResourceType};
-use crate::broker::handlers::describe_groups::GROUP_OPERATIONS;
-use crate::broker::handlers::metadata::{CLUSTER_OPERATIONS, TOPIC_OPERATIONS};
+use crate::broker::table::SEE_CLUSTER;
+
+/// READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS: all operations, which
+/// are allowed without an authorizer.
+pub const TOPIC_OPERATIONS: i32 = 0b1101_1111_1000;
+/// CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE.
+pub const CLUSTER_OPERATIONS: i32 = 0b1_1111_1010_0000;
+/// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS: all operations, which are allowed without
+/// an authorizer.
+pub const GROUP_OPERATIONS: i32 = 0b1101_0100_1000;
 
 impl Access {
     /// A set of bits: the bit of each operation that the client may do.

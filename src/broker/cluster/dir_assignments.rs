@@ -30,10 +30,7 @@ pub async fn run(
     let mut open: HashMap<TopicIdPartition, TopicId> = HashMap::new();
     loop {
         if open.is_empty() {
-            let next = tokio::select! {
-                () = context.stopping.cancelled() => None,
-                next = chosen.recv() => next,
-            };
+            let next = chosen.recv().await;
             let Some(ReplicaDir { topic, partition, dir }) = next else { return };
             open.insert(TopicIdPartition { topic, partition }, dir);
         }
@@ -48,10 +45,7 @@ pub async fn run(
             continue;
         }
         let request = build(&context, &open);
-        let response = tokio::select! {
-            () = context.stopping.cancelled() => return,
-            response = controller.call(&request, TIMEOUT) => response,
-        };
+        let response = controller.call(&request, TIMEOUT).await;
         let failure = match response {
             Ok(response) if response.error_code == 0 => {
                 open.clear();

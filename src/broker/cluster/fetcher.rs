@@ -12,11 +12,11 @@ use tokio::time::{Instant, sleep_until};
 
 use super::apply::{Fetched, Outcome, apply_all};
 use super::fetch_session::{FetchSession, SessionChanges};
-use super::{ClusterContext, out_of_range};
+use super::{ClusterContext, PeerError, out_of_range};
 use crate::base::{ErrorCode, Offset, TopicId, with_causes};
 use crate::broker::partition::Partition;
 use crate::meta::Image;
-use crate::net::{ConnectionSettings, RequestConnection};
+use crate::net::{ConnectionSettings, Link, RequestConnection};
 use crate::replica::{FetchPosition, Role};
 use crate::wire::fetch::{FetchRequest, FetchResponse, ReplicaState};
 
@@ -61,13 +61,12 @@ struct Followed {
 pub struct Fetcher {
     context: Arc<ClusterContext>,
     leader: i32,
-    client_id: ByteString,
+    link: Link,
     added: mpsc::UnboundedReceiver<Arc<Partition>>,
     followed: HashMap<TopicIdPartition, Followed>,
     session: FetchSession,
     /// The partitions whose position may have changed since the last request.
     touched: Touched,
-    connection: Option<Arc<RequestConnection>>,
     failures: u32,
 }
 
@@ -88,22 +87,21 @@ impl Fetcher {
         added: mpsc::UnboundedReceiver<Arc<Partition>>,
     ) -> Fetcher {
         let client_id = format!("broker-{}-fetcher-{number}", context.config.node_id).into();
+        let link = Link::new(ConnectionSettings { client_id, ..context.peers.settings().clone() });
         Fetcher {
             context,
             leader,
-            client_id,
+            link,
             added,
             followed: HashMap::new(),
             session: FetchSession::default(),
             touched: Touched::All,
-            connection: None,
             failures: 0,
         }
     }
 
     /// Runs until the broker stops.
     pub async fn run(mut self) {
-        let stopping = self.context.stopping.clone();
         loop {
             while let Ok(partition) = self.added.try_recv() {
                 self.add(partition);
@@ -117,7 +115,6 @@ impl Fetcher {
                     }
                 };
                 tokio::select! {
-                    () = stopping.cancelled() => return,
                     () = woken => {}
                     added = self.added.recv() => match added {
                         Some(partition) => self.add(partition),
@@ -126,24 +123,17 @@ impl Fetcher {
                 }
                 continue;
             };
-            let fetched = tokio::select! {
-                () = stopping.cancelled() => return,
-                fetched = self.fetch(&request) => fetched,
-            };
-            match fetched {
+            match self.fetch(&request).await {
                 Ok(response) => self.take(response).await,
                 Err(error) => {
-                    self.connection = None;
+                    self.link.close().await;
                     self.session.reset();
                     let pause = self.pause(self.failures);
                     if self.failures == 0 {
                         tracing::info!(leader = self.leader, error = %with_causes(&error), "cannot replicate from the leader; retrying");
                     }
                     self.failures += 1;
-                    tokio::select! {
-                        () = stopping.cancelled() => return,
-                        () = tokio::time::sleep(pause) => {}
-                    }
+                    tokio::time::sleep(pause).await;
                 }
             }
         }
@@ -269,24 +259,17 @@ impl Fetcher {
         (changes, in_session, wake_at)
     }
 
-    async fn fetch(&mut self, request: &FetchRequest) -> Result<FetchResponse, super::PeerError> {
-        let connection = match self.connection.take().filter(|connection| connection.is_open()) {
-            Some(open) => open,
-            None => {
-                let address = self.context.peers.address(self.leader);
-                let address = address.ok_or(super::PeerError::Unknown(self.leader))?;
-                let settings = ConnectionSettings {
-                    client_id: self.client_id.clone(),
-                    ..self.context.peers.settings().clone()
-                };
-                RequestConnection::open(&address, &settings).await?
-            }
-        };
+    async fn connection(&self) -> Result<Arc<RequestConnection>, PeerError> {
+        let address = self.context.peers.address(self.leader);
+        Ok(self.link.to(&address.ok_or(PeerError::Unknown(self.leader))?).await?)
+    }
+
+    async fn fetch(&mut self, request: &FetchRequest) -> Result<FetchResponse, PeerError> {
+        let connection = self.connection().await?;
         let version = fetch_version(&self.context.store.image());
         let wait = u64::try_from(request.max_wait_ms).unwrap_or(0);
         let timeout = Duration::from_millis(wait) + self.context.peers.settings().request_timeout;
         let response = connection.call_at(request, version, timeout).await?;
-        self.connection = Some(connection);
         if self.failures > 0 {
             tracing::info!(leader = self.leader, "replicating from the leader again");
         }
@@ -325,7 +308,7 @@ impl Fetcher {
         let context = self.context.clone();
         let outcomes = if is_long {
             let apply = move || apply_all(&context, fetched);
-            tokio::task::spawn_blocking(apply).await.unwrap_or_default()
+            self.context.tasks.blocking(apply).await.unwrap_or_default()
         } else {
             apply_all(&context, fetched)
         };
@@ -362,9 +345,8 @@ impl Fetcher {
             Outcome::Done | Outcome::Flush(_) => false,
             Outcome::OutOfRange => {
                 let (partition, sent) = (followed.partition.clone(), followed.sent);
-                let connection = self.connection.clone();
-                match (connection, sent) {
-                    (Some(connection), Some(position)) => {
+                match (self.connection().await, sent) {
+                    (Ok(connection), Some(position)) => {
                         let reset =
                             out_of_range::reset(&self.context, &connection, &partition, &position);
                         reset.await.is_err()

@@ -41,7 +41,9 @@ impl Fetchers {
         let mut running = self.running.lock();
         let fetcher = running.entry((leader, number)).or_insert_with(|| {
             let (sender, added) = mpsc::unbounded_channel();
-            tokio::spawn(Fetcher::new(self.context.clone(), leader, number, added).run());
+            self.context
+                .tasks
+                .spawn(Fetcher::new(self.context.clone(), leader, number, added).run());
             sender
         });
         // Fails only while the broker stops.

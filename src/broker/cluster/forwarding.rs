@@ -11,7 +11,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 use super::Cluster;
 use crate::base::{Cursor, ErrorCode, with_causes};
 use crate::broker::authentication::Proof;
-use crate::broker::dispatch::{Origin, Refusal};
+use crate::broker::dispatched::Refusal;
+use crate::broker::origin::Origin;
 use crate::os::Chunk;
 use crate::quorum::ControllerLink;
 use crate::wire::alter_configs::AlterConfigsRequest;
@@ -21,53 +22,14 @@ use crate::wire::{Request, RequestHeader, SecretBytes, decode_client_id};
 
 /// The time for a request that waits for other brokers, as Kafka's tools allow it.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Kafka's `ApiKeys` with `forwardable`.
-pub const FORWARDED: [i16; 21] =
-    [19, 20, 30, 31, 33, 37, 38, 39, 40, 43, 44, 45, 46, 49, 51, 55, 57, 64, 80, 81, 94];
-/// The resource type of a broker's log levels, which that broker changes itself.
-const BROKER_LOGGER: i8 = 8;
 
-/// Whether the active controller handles a request. `rest` follows the request's header.
-pub fn is_forwarded(header: &RequestHeader, rest: &Bytes) -> bool {
-    FORWARDED.contains(&header.api_key) && !changes_log_levels(header, rest)
-}
-
-fn changes_log_levels(header: &RequestHeader, rest: &Bytes) -> bool {
-    let (key, version) = (header.api_key, header.api_version);
-    if key == IncrementalAlterConfigsRequest::API.key {
-        let request = decode::<IncrementalAlterConfigsRequest>(version, rest);
-        request.is_some_and(|request| {
-            request.resources.iter().any(|resource| resource.resource_type == BROKER_LOGGER)
-        })
-    } else if key == AlterConfigsRequest::API.key {
-        let request = decode::<AlterConfigsRequest>(version, rest);
-        request.is_some_and(|request| {
-            request.resources.iter().any(|resource| resource.resource_type == BROKER_LOGGER)
-        })
-    } else {
-        false
-    }
-}
-
-fn decode<R: Request>(version: i16, rest: &Bytes) -> Option<R> {
-    if !(R::API.versions.min..=R::API.versions.max).contains(&version) {
-        return None;
-    }
-    let mut input = Cursor::new(rest.clone());
-    decode_client_id(R::API.flexible(version), &mut input).ok()?;
-    R::decode(version, input.rest().clone()).ok()
-}
-
-/// The versions in which the active controller serves forwarded APIs, by key.
+/// The versions in which the active controller serves its APIs, by key.
 pub type ControllerVersions = ArcSwap<Vec<(i16, (i16, i16))>>;
 
 /// Asks the active controller for its versions.
 pub async fn refresh_versions(controller: &ControllerLink, versions: &ControllerVersions) {
     match controller.api_versions(TIMEOUT).await {
-        Ok(mut known) => {
-            known.retain(|key, _| FORWARDED.contains(key));
-            versions.store(Arc::new(known.into_iter().collect()));
-        }
+        Ok(known) => versions.store(Arc::new(known.into_iter().collect())),
         Err(error) => {
             tracing::debug!(error = %with_causes(&error), "cannot ask the controller for its APIs")
         }
@@ -75,7 +37,7 @@ pub async fn refresh_versions(controller: &ControllerLink, versions: &Controller
 }
 
 impl Cluster {
-    /// The versions in which the active controller serves forwarded APIs, by key.
+    /// The versions in which the active controller serves its APIs, by key.
     pub fn controller_versions(&self) -> Arc<Vec<(i16, (i16, i16))>> {
         self.controller_versions.load_full()
     }

@@ -1,4 +1,4 @@
-//! Heartbeats keep this broker in the cluster. They also carry its wishes: to lead partitions, or to
+//! Heartbeats keep this broker in the cluster. They also carry its target state: to lead partitions, or to
 //! be relieved of them before a stop.
 
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 use super::ClusterContext;
-use crate::base::{ErrorCode, with_causes};
+use crate::base::{ErrorCode, millis, with_causes};
 use crate::quorum::ControllerLink;
 use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
 
@@ -16,7 +16,7 @@ const RETRY: Duration = Duration::from_millis(100);
 
 /// A broker's request to the controller, sent with each heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Wish {
+pub enum TargetState {
     /// To stay fenced while it opens its logs.
     Fence,
     /// To lead partitions.
@@ -35,24 +35,24 @@ pub struct BrokerState {
 
 #[derive(Debug)]
 pub struct Heartbeats {
-    wishes: watch::Sender<Wish>,
+    targets: watch::Sender<TargetState>,
     states: watch::Receiver<BrokerState>,
 }
 
 impl Heartbeats {
     /// Sends heartbeats until the broker stops.
     pub fn start(context: Arc<ClusterContext>, controller: ControllerLink) -> Heartbeats {
-        let (wishes, wished) = watch::channel(Wish::Fence);
+        let (targets, targets_now) = watch::channel(TargetState::Fence);
         let fenced =
             BrokerState { is_fenced: true, should_shut_down: false, answered_at: Instant::now() };
         let (state, states) = watch::channel(fenced);
-        tokio::spawn(run(context, controller, wished, state));
-        Heartbeats { wishes, states }
+        context.tasks.spawn(run(context.clone(), controller, targets_now, state));
+        Heartbeats { targets, states }
     }
 
-    /// Sends a wish with the next heartbeat, at once.
-    pub fn wish(&self, wish: Wish) {
-        self.wishes.send_replace(wish);
+    /// Sends a target state with the next heartbeat, at once.
+    pub fn aim_at(&self, target: TargetState) {
+        self.targets.send_replace(target);
     }
 
     /// Waits for a state, or the end of the heartbeats.
@@ -69,24 +69,20 @@ impl Heartbeats {
 async fn run(
     context: Arc<ClusterContext>,
     controller: ControllerLink,
-    mut wished: watch::Receiver<Wish>,
+    mut targets_now: watch::Receiver<TargetState>,
     state: watch::Sender<BrokerState>,
 ) {
-    let millis = |ms: i64| Duration::from_millis(u64::try_from(ms).unwrap_or(0).max(1));
-    let interval = millis(context.config.broker_heartbeat_ms);
+    let interval = millis(context.config.broker_heartbeat_ms.max(1));
     let mut is_failing = false;
-    tokio::select! {
-        () = context.stopping.cancelled() => return,
-        () = context.until_registered() => {}
-    }
+    context.until_registered().await;
     loop {
-        let wish = *wished.borrow_and_update();
+        let target = *targets_now.borrow_and_update();
         let request = BrokerHeartbeatRequest {
             broker_id: context.config.node_id,
             broker_epoch: context.broker_epoch(),
             current_metadata_offset: context.store.applied().get() - 1,
-            want_fence: wish == Wish::Fence,
-            want_shut_down: wish == Wish::ShutDown,
+            want_fence: target == TargetState::Fence,
+            want_shut_down: target == TargetState::ShutDown,
             offline_log_dirs: context.partitions.offline_dir_ids(),
             cordoned_log_dirs: context
                 .store
@@ -95,10 +91,7 @@ async fn run(
                 .then(|| context.partitions.cordoned_dir_ids()),
             ..Default::default()
         };
-        let sent = tokio::select! {
-            () = context.stopping.cancelled() => return,
-            sent = controller.call(&request, interval.max(Duration::from_secs(1))) => sent,
-        };
+        let sent = controller.call(&request, interval.max(Duration::from_secs(1))).await;
         let failure = match sent {
             Ok(answer) if answer.error_code == 0 => {
                 let (is_fenced, should_shut_down) = (answer.is_fenced, answer.should_shut_down);
@@ -106,8 +99,8 @@ async fn run(
                 let next = BrokerState { is_fenced, should_shut_down, answered_at };
                 let before = state.send_replace(next);
                 if before.is_fenced && !is_fenced {
-                    tracing::info!("the controller lets this broker lead partitions");
-                } else if !before.is_fenced && is_fenced && wish == Wish::Serve {
+                    tracing::info!("broker unfenced");
+                } else if !before.is_fenced && is_fenced && target == TargetState::Serve {
                     tracing::warn!(
                         "the controller has fenced this broker: its heartbeats came too late"
                     );
@@ -117,10 +110,10 @@ async fn run(
             Ok(answer) => Some(ErrorCode::from_wire(answer.error_code).to_string()),
             Err(error) => Some(with_causes(&error)),
         };
-        let is_granted = match wish {
-            Wish::Fence => true,
-            Wish::Serve => !state.borrow().is_fenced,
-            Wish::ShutDown => state.borrow().should_shut_down,
+        let is_granted = match target {
+            TargetState::Fence => true,
+            TargetState::Serve => !state.borrow().is_fenced,
+            TargetState::ShutDown => state.borrow().should_shut_down,
         };
         let pause = match &failure {
             None if is_granted => interval,
@@ -138,9 +131,8 @@ async fn run(
             context.disks_failed.cancel();
         }
         tokio::select! {
-            () = context.stopping.cancelled() => return,
             () = tokio::time::sleep(pause) => {}
-            changed = wished.changed(), if failure.is_none() => if changed.is_err() { return },
+            changed = targets_now.changed(), if failure.is_none() => if changed.is_err() { return },
         }
     }
 }

@@ -31,10 +31,7 @@ pub async fn run(
     let mut open: HashMap<TopicIdPartition, WantedIsr> = HashMap::new();
     loop {
         if open.is_empty() {
-            let next = tokio::select! {
-                () = context.stopping.cancelled() => None,
-                next = wanted.recv() => next,
-            };
+            let next = wanted.recv().await;
             let Some(next) = next else { return };
             open.insert(key(&next), next);
         }
@@ -44,10 +41,7 @@ pub async fn run(
             open.insert(key(&next), next);
         }
         let request = build(&context, open.values());
-        let response = tokio::select! {
-            () = context.stopping.cancelled() => return,
-            response = controller.call(&request, TIMEOUT) => response,
-        };
+        let response = controller.call(&request, TIMEOUT).await;
         match response {
             Ok(response) if response.error_code == 0 => {
                 for topic in response.topics {

@@ -20,6 +20,7 @@ mod quotas;
 mod register;
 mod repairs;
 
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -27,22 +28,21 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
-pub use self::forwarding::{FORWARDED, is_forwarded};
 pub use self::observe::{last_broker_epoch, observe};
 pub use self::peers::{PeerError, Peers};
 pub use self::register::{RegisterError, Registered, register};
 
 use self::fetchers::Fetchers;
 use self::forwarding::{ControllerVersions, refresh_versions};
-use self::heartbeats::{Heartbeats, Wish};
+use self::heartbeats::{Heartbeats, TargetState};
 use self::quotas::ReplicationQuotas;
-use super::coordinator_context::CoordinatorContext;
 use super::damaged_segment::DamagedSegment;
-use super::dynamic_config::effective_config;
-use super::node::Node;
 use super::partition::Partition;
 use super::partitions::{ControllerRequests, Partitions};
-use crate::config::BrokerConfig;
+use super::storage::Storage;
+use crate::base::millis;
+use crate::config::{BrokerConfig, Topology};
+use crate::meta::effective_config;
 use crate::net::{ConnectionSettings, ListenerName};
 use crate::os::Os;
 use crate::quorum::{ControllerLink, Memory, MetadataStore};
@@ -59,14 +59,9 @@ const VERSIONS_INTERVAL: Duration = Duration::from_secs(30);
 /// The state that the cluster's tasks share.
 #[derive(Debug)]
 pub struct ClusterContext {
-    pub config: Arc<BrokerConfig>,
-    pub os: Os,
-    pub partitions: Arc<Partitions>,
-    pub store: Arc<dyn MetadataStore>,
+    pub storage: Arc<Storage>,
     pub peers: Arc<Peers>,
     pub quotas: ReplicationQuotas,
-    /// Cancelled when the broker stops, after its leaders have moved away.
-    pub stopping: CancellationToken,
     /// Cancelled when the last log directory has failed, and a heartbeat was sent since.
     pub disks_failed: CancellationToken,
     /// Changes of in-sync replicas, by partitions that this broker leads.
@@ -74,6 +69,14 @@ pub struct ClusterContext {
     isr_expands: AtomicU64,
     /// -1 until this broker is registered.
     broker_epoch: watch::Sender<i64>,
+}
+
+impl Deref for ClusterContext {
+    type Target = Storage;
+
+    fn deref(&self) -> &Storage {
+        &self.storage
+    }
 }
 
 impl ClusterContext {
@@ -102,25 +105,20 @@ impl Cluster {
     /// Starts the tasks of a broker, which stays fenced until [`Cluster::serve`]. Without an epoch they
     /// wait for [`Cluster::registered`].
     pub fn start(
-        broker: &CoordinatorContext,
+        storage: &Arc<Storage>,
         links: ConnectionSettings,
         controller: &ControllerLink,
         broker_epoch: i64,
         requests: ControllerRequests,
         damaged: mpsc::UnboundedReceiver<DamagedSegment>,
-        stopping: CancellationToken,
     ) -> Cluster {
-        let CoordinatorContext { partitions, config, os, metadata } = broker.clone();
+        let Storage { config, store, tasks, .. } = &**storage;
         let listener = config.inter_broker_listener.as_deref().unwrap_or("PLAINTEXT");
-        let peers = Peers::new(metadata.clone(), ListenerName::new(listener), links);
+        let peers = Peers::new(store.clone(), ListenerName::new(listener), links);
         let context = Arc::new(ClusterContext {
-            quotas: ReplicationQuotas::new(&config),
-            config,
-            os,
-            partitions,
-            store: metadata,
+            storage: storage.clone(),
+            quotas: ReplicationQuotas::new(config),
             peers: Arc::new(peers),
-            stopping,
             disks_failed: CancellationToken::new(),
             isr_shrinks: AtomicU64::new(0),
             isr_expands: AtomicU64::new(0),
@@ -128,11 +126,14 @@ impl Cluster {
         });
         let ControllerRequests { isr, dirs } = requests;
         let fetchers = Arc::new(Fetchers::new(context.clone()));
-        tokio::spawn(repairs::run(context.clone(), fetchers.clone(), damaged));
-        tokio::spawn(isr_changes::run(context.clone(), controller.another(), isr));
-        tokio::spawn(dir_assignments::run(context.clone(), controller.another(), dirs));
-        tokio::spawn(check_isr(context.clone()));
-        tokio::spawn(checkpoint(context.clone()));
+        tasks.spawn(repairs::run(context.clone(), fetchers.clone(), damaged));
+        tasks.spawn(isr_changes::run(context.clone(), controller.another(), isr));
+        tasks.spawn(dir_assignments::run(context.clone(), controller.another(), dirs));
+        let (checked, written) = (storage.clone(), storage.clone());
+        tasks.every(millis((config.replica_lag_ms / 2).max(1)), move || check_isr(&checked));
+        tasks.every(millis(config.hwm_checkpoint_ms.max(1)), move || {
+            written.partitions.checkpoint_high_watermarks(&*written.os.disk);
+        });
         Cluster {
             heartbeats: Heartbeats::start(context.clone(), controller.another()),
             fetchers,
@@ -175,12 +176,15 @@ impl Cluster {
     /// node say so.
     pub async fn serve(&self) {
         refresh_versions(&self.controller, &self.controller_versions).await;
-        tokio::spawn(keep_versions(
-            self.context.clone(),
-            self.controller.clone(),
-            self.controller_versions.clone(),
-        ));
-        self.heartbeats.wish(Wish::Serve);
+        let (controller, versions) = (self.controller.clone(), self.controller_versions.clone());
+        // A controller of another version may become active.
+        self.context.tasks.spawn(async move {
+            loop {
+                tokio::time::sleep(VERSIONS_INTERVAL).await;
+                refresh_versions(&controller, &versions).await;
+            }
+        });
+        self.heartbeats.aim_at(TargetState::Serve);
         self.heartbeats.until(|state| !state.is_fenced).await;
         let id = self.context.config.node_id;
         let mut changes = self.context.store.changes();
@@ -196,23 +200,9 @@ impl Cluster {
         self.context.disks_failed.cancelled().await;
     }
 
-    /// Applies new metadata from now on.
-    pub fn follow_metadata(&self, node: &Arc<Node>) {
-        let (node, mut changes) = (node.clone(), self.context.store.changes());
-        tokio::spawn(async move {
-            loop {
-                tokio::select! {
-                    () = node.stopping.cancelled() => return,
-                    changed = changes.changed() => if changed.is_err() { return },
-                }
-                node.apply_metadata().await;
-            }
-        });
-    }
-
     /// Takes the configs of the newest metadata, and replicates partitions that have a new leader.
     pub fn follow<'a>(&self, partitions: impl Iterator<Item = &'a Arc<Partition>>) {
-        let config = effective_config(&self.context.config, &self.context.store.image());
+        let config = self.context.effective_config();
         self.context.quotas.set_limits(&config);
         partitions.for_each(|partition| self.fetchers.follow(partition, config.replica_fetchers));
     }
@@ -220,8 +210,8 @@ impl Cluster {
     /// Notes how far a node without a metadata log has read it: controllers that know less at its next
     /// start have lost their metadata. Blocking.
     pub fn remember_metadata(&self) {
-        let ClusterContext { partitions, config, os, store, .. } = &*self.context;
-        let dir = partitions.dirs().first().filter(|_| config.cluster.is_some());
+        let Storage { partitions, config, os, store, .. } = &*self.context.storage;
+        let dir = partitions.dirs().first().filter(|_| config.topology() == Topology::BrokerOnly);
         if let Some(mut memory) = dir.and_then(|it| Memory::read(os.disk.clone(), it.folder()).ok())
         {
             memory.commit(store.applied());
@@ -229,15 +219,14 @@ impl Cluster {
     }
 
     /// Lets elected replicas lead once they have compared their logs with the others.
-    pub fn compare(&self, node: &Arc<Node>, partitions: Vec<Arc<Partition>>) {
+    /// `apply` applies the metadata again.
+    pub fn compare<F: Future<Output = ()> + Send + 'static>(
+        &self,
+        partitions: Vec<Arc<Partition>>,
+        apply: impl Fn() -> F + Send + Sync + 'static,
+    ) {
         if !partitions.is_empty() {
-            let (context, node) = (self.context.clone(), node.clone());
-            let changed = move || {
-                let node = node.clone();
-                async move { node.apply_metadata().await }
-            };
-            let run = comparisons::run(context, partitions, changed);
-            tokio::spawn(self.context.stopping.clone().run_until_cancelled_owned(run));
+            self.context.tasks.spawn(comparisons::run(self.context.clone(), partitions, apply));
         }
     }
 
@@ -246,7 +235,7 @@ impl Cluster {
         if !self.context.config.controlled_shutdown {
             return;
         }
-        self.heartbeats.wish(Wish::ShutDown);
+        self.heartbeats.aim_at(TargetState::ShutDown);
         let done = async {
             tokio::select! {
                 () = self.heartbeats.until(|state| state.should_shut_down) => true,
@@ -254,7 +243,7 @@ impl Cluster {
             }
         };
         if !tokio::time::timeout(SHUTDOWN_TIMEOUT, done).await.unwrap_or(false) {
-            tracing::warn!("the controller has not moved all leaders away; stopping all the same");
+            tracing::warn!("controlled shutdown incomplete; stopping anyway");
         }
     }
 
@@ -267,49 +256,11 @@ impl Cluster {
 }
 
 /// Removes lagging replicas from the in-sync replicas, at half of the time that they may lag.
-async fn check_isr(context: Arc<ClusterContext>) {
-    let half = u64::try_from(context.config.replica_lag_ms / 2).unwrap_or(0).max(1);
-    loop {
-        tokio::select! {
-            () = context.stopping.cancelled() => return,
-            () = tokio::time::sleep(Duration::from_millis(half)) => {}
-        }
-        for partition in context.partitions.online().iter().filter(|it| it.leads()) {
-            let mut replica = partition.replica();
-            if replica.leader().is_some_and(|leader| !leader.is_alone()) {
-                context.partitions.change_isr(partition, &mut replica);
-            }
-        }
-    }
-}
-
-/// Notices when a controller of another version becomes active.
-async fn keep_versions(
-    context: Arc<ClusterContext>,
-    controller: Arc<ControllerLink>,
-    versions: Arc<ControllerVersions>,
-) {
-    loop {
-        tokio::select! {
-            () = context.stopping.cancelled() => return,
-            () = tokio::time::sleep(VERSIONS_INTERVAL) => {}
-        }
-        refresh_versions(&controller, &versions).await;
-    }
-}
-
-/// Writes the high watermarks every `replica.high.watermark.checkpoint.interval.ms`.
-async fn checkpoint(context: Arc<ClusterContext>) {
-    let interval = u64::try_from(context.config.hwm_checkpoint_ms).unwrap_or(0).max(1);
-    loop {
-        tokio::select! {
-            () = context.stopping.cancelled() => return,
-            () = tokio::time::sleep(Duration::from_millis(interval)) => {}
-        }
-        let (partitions, disk) = (context.partitions.clone(), context.os.disk.clone());
-        let write = move || partitions.checkpoint_high_watermarks(&*disk);
-        if let Err(error) = tokio::task::spawn_blocking(write).await {
-            tracing::error!(%error, "bug: writing the high watermarks panicked");
+fn check_isr(storage: &Storage) {
+    for partition in storage.partitions.online().iter().filter(|it| it.leads()) {
+        let mut replica = partition.replica();
+        if replica.leader().is_some_and(|leader| !leader.is_alone()) {
+            storage.partitions.change_isr(partition, &mut replica);
         }
     }
 }

@@ -55,7 +55,7 @@ pub async fn reset(
         match done {
             Ok(()) => {
                 tracing::warn!(partition = %partition.id, %before, leader_start = %start, leader_end = %end,
-                    "the replica ended outside of its leader's log, and was reset to it");
+                    "fetch offset out of range; reset the replica, and was reset to it");
                 Ok(())
             }
             Err(error) => {

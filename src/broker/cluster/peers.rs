@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
+use crate::base::host_port;
 use crate::broker::endpoints::endpoint;
-use crate::net::{ConnectionError, ConnectionSettings, ListenerName, RequestConnection};
+use crate::net::{ConnectionError, ConnectionSettings, Link, ListenerName, RequestConnection};
 use crate::quorum::MetadataStore;
 use crate::wire::Request;
 
@@ -29,14 +30,7 @@ pub struct Peers {
     store: Arc<dyn MetadataStore>,
     listener: ListenerName,
     settings: ConnectionSettings,
-    by_id: Mutex<HashMap<i32, Arc<Peer>>>,
-}
-
-#[derive(Debug)]
-struct Peer {
-    address: String,
-    /// Locked while connecting: one caller connects, the others wait for the result.
-    connection: tokio::sync::Mutex<Option<Arc<RequestConnection>>>,
+    by_id: Mutex<HashMap<i32, Arc<Link>>>,
 }
 
 impl Peers {
@@ -67,21 +61,9 @@ impl Peers {
     /// See [`PeerError`].
     pub async fn connection(&self, broker: i32) -> Result<Arc<RequestConnection>, PeerError> {
         let address = self.address(broker).ok_or(PeerError::Unknown(broker))?;
-        let peer = {
-            let mut by_id = self.by_id.lock();
-            let known = by_id.get(&broker).filter(|peer| peer.address == address).cloned();
-            let new = || Peer { address: address.clone(), connection: Default::default() };
-            let peer = known.unwrap_or_else(|| Arc::new(new()));
-            by_id.insert(broker, peer.clone());
-            peer
-        };
-        let mut connection = peer.connection.lock().await;
-        if let Some(open) = connection.as_ref().filter(|connection| connection.is_open()) {
-            return Ok(open.clone());
-        }
-        let opened = RequestConnection::open(&peer.address, &self.settings).await?;
-        *connection = Some(opened.clone());
-        Ok(opened)
+        let new = || Arc::new(Link::new(self.settings.clone()));
+        let link = self.by_id.lock().entry(broker).or_insert_with(new).clone();
+        Ok(link.to(&address).await?)
     }
 
     /// An unfenced broker's `host:port` for other brokers.
@@ -94,10 +76,7 @@ impl Peers {
     pub fn registered_address(&self, broker: i32) -> Option<String> {
         let image = self.store.image();
         let at = endpoint(image.broker(broker)?, &self.listener)?;
-        Some(match at.host.contains(':') {
-            true => format!("[{}]:{}", at.host, at.port),
-            false => format!("{}:{}", at.host, at.port),
-        })
+        Some(host_port(&at.host, at.port))
     }
 
     /// The settings of connections to other brokers.

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use crate::config::BrokerConfig;
+use crate::os::steady_ms;
 use crate::replica::ReplicationQuota;
 
 /// The quotas of a broker.
@@ -18,7 +19,6 @@ pub struct ReplicationQuotas {
 
 #[derive(Debug)]
 pub struct SharedQuota {
-    started: Instant,
     quota: Mutex<ReplicationQuota>,
 }
 
@@ -27,7 +27,7 @@ impl ReplicationQuotas {
         let quota = || {
             let windows = config.replication_quota_windows;
             let quota = ReplicationQuota::new(windows, config.replication_quota_window_seconds);
-            SharedQuota { started: Instant::now(), quota: Mutex::new(quota) }
+            SharedQuota { quota: Mutex::new(quota) }
         };
         ReplicationQuotas { leader: quota(), follower: quota() }
     }
@@ -42,16 +42,12 @@ impl ReplicationQuotas {
 impl SharedQuota {
     /// Counts replicated bytes.
     pub fn record(&self, bytes: usize) {
-        self.quota.lock().record(bytes as u64, self.now_ms());
+        self.quota.lock().record(bytes as u64, steady_ms());
     }
 
     /// How long throttled replicas have to wait; `None` while the rate is within the limit.
     pub fn wait(&self) -> Option<Duration> {
-        let wait_ms = self.quota.lock().wait_ms(self.now_ms())?;
+        let wait_ms = self.quota.lock().wait_ms(steady_ms())?;
         Some(Duration::from_millis(wait_ms.unsigned_abs()))
-    }
-
-    fn now_ms(&self) -> i64 {
-        i64::try_from(self.started.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
 }

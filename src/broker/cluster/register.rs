@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::base::{ErrorCode, TopicId, with_causes};
+use crate::base::{ErrorCode, TopicId, millis, with_causes};
 use crate::config::BrokerConfig;
 use crate::meta::records::nodes::BrokerEndpoint;
 use crate::meta::{BROKER_FEATURES, Image};
@@ -103,7 +103,7 @@ async fn send(
         unknown_tags: UnknownTags::klog_flag(broker.was_killed),
         ..Default::default()
     };
-    let limit = Duration::from_millis(u64::try_from(config.registration_timeout_ms).unwrap_or(0));
+    let limit = millis(config.registration_timeout_ms);
     let begun = Instant::now();
     let mut is_first = true;
     loop {

@@ -58,7 +58,6 @@ pub async fn run(
     let mut open: Vec<DamagedSegment> = Vec::new();
     loop {
         tokio::select! {
-            () = context.stopping.cancelled() => return,
             next = damaged.recv() => match next {
                 Some(next) => open.push(next),
                 None => return,

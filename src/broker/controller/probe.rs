@@ -29,29 +29,29 @@ const PAUSE: Duration = Duration::from_millis(5);
 
 impl Controller {
     /// Notes the connection of a broker's heartbeats.
-    pub(super) fn heard_from(&self, broker: i32, connection: SocketAddr) {
-        self.lifelines.lock().insert(broker, connection);
+    pub fn heard_from(&self, broker: i32, connection: SocketAddr) {
+        self.heartbeat_connections.lock().insert(broker, connection);
     }
 
     /// Whether a process with this id keeps a connection for its heartbeats.
-    pub(super) fn hears_from(&self, broker: i32) -> bool {
-        self.lifelines.lock().contains_key(&broker)
+    pub fn hears_from(&self, broker: i32) -> bool {
+        self.heartbeat_connections.lock().contains_key(&broker)
     }
 
     /// A connection to this controller was closed.
     pub fn disconnected(self: &Arc<Controller>, connection: SocketAddr) {
-        let mut lifelines = self.lifelines.lock();
-        let found = lifelines.iter().find(|(_, lifeline)| **lifeline == connection);
+        let mut connections = self.heartbeat_connections.lock();
+        let found = connections.iter().find(|(_, known)| **known == connection);
         let Some(broker) = found.map(|(broker, _)| *broker) else { return };
-        lifelines.remove(&broker);
-        if self.is_active() && !self.stopping.is_cancelled() {
-            tokio::spawn(probe(self.clone(), broker));
+        connections.remove(&broker);
+        if self.is_active() && !self.tasks.is_stopping() {
+            self.tasks.spawn(probe(self.clone(), broker));
         }
     }
 
     /// Whether a process takes the place of the one that was registered before: it listens at the same
     /// addresses, and the other one sends no heartbeats.
-    pub(super) fn replaces(&self, request: &BrokerRegistrationRequest) -> bool {
+    pub fn replaces(&self, request: &BrokerRegistrationRequest) -> bool {
         let image = self.store.image();
         let Some(known) = image.broker(request.broker_id) else { return false };
         let has_all = known.end_points.iter().all(|at| {
@@ -63,7 +63,7 @@ impl Controller {
     /// Looks at all brokers.
     pub(super) fn probe_all(self: &Arc<Controller>) {
         for broker in self.store.image().brokers().filter(|broker| !broker.fenced) {
-            tokio::spawn(probe(self.clone(), broker.broker_id));
+            self.tasks.spawn(probe(self.clone(), broker.broker_id));
         }
     }
 }
@@ -74,7 +74,7 @@ pub async fn reach_all(controller: Arc<Controller>) {
     loop {
         for broker in controller.store.image().brokers().filter(|broker| !broker.fenced) {
             if tried.insert(broker.broker_id, broker.broker_epoch) != Some(broker.broker_epoch) {
-                tokio::spawn(reach(controller.clone(), broker.clone()));
+                controller.tasks.spawn(reach(controller.clone(), broker.clone()));
             }
         }
         if changes.changed().await.is_err() {

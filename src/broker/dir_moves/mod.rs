@@ -9,7 +9,6 @@
 //! the copy, the copy is complete and becomes the log.
 
 mod copy;
-mod future_log;
 mod record;
 
 use std::sync::Arc;
@@ -19,14 +18,14 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-pub use self::future_log::FutureLog;
 pub use self::record::record_dirs;
 
 use self::copy::{Copied, CopyError, copy};
-use super::dynamic_config::effective_config;
-use super::node::Node;
+use super::future_log::FutureLog;
 use super::partition::Partition;
+use super::storage::Storage;
 use crate::base::with_causes;
+use crate::meta::effective_config;
 
 /// The most bytes that are copied in one step.
 const CHUNK: usize = 1 << 20;
@@ -68,56 +67,50 @@ impl MoveLimits {
 }
 
 /// Continues the moves that the last stop interrupted. Blocking.
-pub fn resume(node: &Arc<Node>) {
-    for (partition, future) in node.partitions.resume_moves() {
-        start(node, partition, future);
+pub fn resume(storage: &Arc<Storage>) {
+    for (partition, future) in storage.partitions.resume_moves() {
+        start(storage, partition, future);
     }
 }
 
 /// Copies a partition to its future log, and then replaces the log.
-pub fn start(node: &Arc<Node>, partition: Arc<Partition>, future: Arc<FutureLog>) {
-    let (node, cancelled) = (node.clone(), future.cancelled.clone());
-    tokio::spawn(async move {
-        let stopping = node.stopping.clone();
-        tokio::select! {
-            biased;
-            () = stopping.cancelled() => {}
-            () = cancelled.cancelled() => {}
-            () = run(&node, &partition, &future) => {}
-        }
+pub fn start(storage: &Arc<Storage>, partition: Arc<Partition>, future: Arc<FutureLog>) {
+    let shared = storage.clone();
+    storage.tasks.spawn(async move {
+        future.cancelled.run_until_cancelled(run(&shared, &partition, &future)).await;
     });
 }
 
-async fn run(node: &Arc<Node>, partition: &Arc<Partition>, future: &Arc<FutureLog>) {
-    let Ok(_permit) = node.move_limits.permits.acquire().await else { return };
+async fn run(storage: &Arc<Storage>, partition: &Arc<Partition>, future: &Arc<FutureLog>) {
+    let Ok(_permit) = storage.move_limits.permits.acquire().await else { return };
     let to = future.dir.folder().display();
     tracing::info!(partition = %partition.id, %to, "moving a partition to another log directory");
     let (mut reported, mut is_failing) = (None::<Instant>, false);
     loop {
-        let rate = effective_config(&node.config, &node.image()).move_bytes_per_second;
+        let rate = storage.effective_config().move_bytes_per_second;
         let chunk = CHUNK.min(usize::try_from(rate).unwrap_or(CHUNK));
-        let error = match blocking(node, partition, future, move |node, partition, future| {
-            copy(partition, future, chunk, node.now())
+        let error = match blocking(storage, partition, future, move |storage, partition, future| {
+            copy(partition, future, chunk, storage.now())
         })
         .await
         {
             Ok(Copied::Some(bytes)) => {
                 is_failing = false;
-                node.move_limits.pace(bytes, rate).await;
+                storage.move_limits.pace(bytes, rate).await;
                 continue;
             }
             Ok(Copied::All)
-                if !node.partitions.is_move_recorded(partition, future, &node.image()) =>
+                if !storage.partitions.is_move_recorded(partition, future, &storage.image()) =>
             {
                 if reported.is_none_or(|at| at.elapsed() > REPORT_AGAIN) {
-                    node.partitions.report_move(partition, future);
+                    storage.partitions.report_move(partition, future);
                     reported = Some(Instant::now());
                 }
-                let mut changes = node.store.changes();
+                let mut changes = storage.store.changes();
                 let _ = tokio::time::timeout(FOLLOW, changes.changed()).await;
                 continue;
             }
-            Ok(Copied::All) => match blocking(node, partition, future, finish).await {
+            Ok(Copied::All) => match blocking(storage, partition, future, finish).await {
                 Ok(true) => {
                     tracing::info!(partition = %partition.id, %to, "moved a partition to another log directory");
                     return;
@@ -141,33 +134,32 @@ async fn run(node: &Arc<Node>, partition: &Arc<Partition>, future: &Arc<FutureLo
 }
 
 /// Replaces the log, if the copy still has all records.
-fn finish(node: &Node, partition: &Arc<Partition>, future: &FutureLog) -> Result<bool, CopyError> {
+fn finish(
+    storage: &Storage,
+    partition: &Arc<Partition>,
+    future: &FutureLog,
+) -> Result<bool, CopyError> {
     // Records that were deleted before stay deleted after a crash.
     let start = partition.log().start();
     if !future.has_stored(start) {
-        node.partitions.checkpoint();
+        storage.partitions.checkpoint();
     }
-    let done = node.partitions.finish_move(partition, future, node.now().0);
+    let done = storage.partitions.finish_move(partition, future, storage.now().0);
     if matches!(done, Ok(true)) {
-        node.partitions.mark_dirty(partition);
-        node.partitions.checkpoint();
+        storage.partitions.mark_dirty(partition);
+        storage.partitions.checkpoint();
     }
     done.map_err(|error| CopyError::Retry(with_causes(&error)))
 }
 
 /// Runs a step on the blocking pool.
 async fn blocking<T: Send + 'static>(
-    node: &Arc<Node>,
+    storage: &Arc<Storage>,
     partition: &Arc<Partition>,
     future: &Arc<FutureLog>,
-    step: impl FnOnce(&Node, &Arc<Partition>, &FutureLog) -> Result<T, CopyError> + Send + 'static,
+    step: impl FnOnce(&Storage, &Arc<Partition>, &FutureLog) -> Result<T, CopyError> + Send + 'static,
 ) -> Result<T, CopyError> {
-    let (node, partition, future) = (node.clone(), partition.clone(), future.clone());
-    match tokio::task::spawn_blocking(move || step(&node, &partition, &future)).await {
-        Ok(done) => done,
-        Err(error) => {
-            tracing::error!(%error, "bug: moving a partition panicked");
-            Err(CopyError::Over)
-        }
-    }
+    let (shared, partition, future) = (storage.clone(), partition.clone(), future.clone());
+    let done = storage.tasks.blocking(move || step(&shared, &partition, &future)).await;
+    done.unwrap_or(Err(CopyError::Over))
 }

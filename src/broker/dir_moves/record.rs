@@ -13,7 +13,7 @@ const AT_MOST: usize = 2000;
 
 /// Runs until the broker stops. Directories that arrive meanwhile share the next command.
 pub async fn record_dirs(
-    store: Arc<ControllerStore>,
+    store: Arc<dyn MetadataStore>,
     broker_id: i32,
     mut chosen: mpsc::UnboundedReceiver<ReplicaDir>,
 ) {

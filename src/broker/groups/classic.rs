@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 use super::partition::PendingReply;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::leadership::Durable;
 use crate::group::{
     ClassicGroup, Group, JoinGroup, JoinGroupReply, LeavingMember, SyncGroup, SyncGroupReply,
 };

@@ -2,31 +2,30 @@
 
 use bytestring::ByteString;
 
+use super::image_topics::TopicFilter;
 use super::update::Changes;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
 use crate::base::{ErrorCode, TopicId, TopicPartition};
-use crate::broker::authorization::Access;
-use crate::broker::coordinator_context::Durable;
-use crate::broker::dynamic_config::group_config;
+use crate::broker::leadership::Durable;
 use crate::group::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings,
     CoordinatorRecord, Group, Heartbeat, HeartbeatReply,
 };
-use crate::meta::GROUP_VERSION_FEATURE;
+use crate::meta::{GROUP_VERSION_FEATURE, group_config};
 
 impl GroupCoordinator {
     /// Whether the cluster's `group.version` allows the consumer protocol.
     pub fn has_consumer_groups(&self) -> bool {
-        self.context.image().features().get(GROUP_VERSION_FEATURE).is_some_and(|level| *level >= 1)
+        self.storage.image().features().get(GROUP_VERSION_FEATURE).is_some_and(|level| *level >= 1)
     }
 
     /// The heartbeat interval that the broker sends to a group's members, in ms.
     pub fn consumer_heartbeat_ms(&self, id: &str) -> i32 {
-        group_config(&self.context.config, &self.context.image(), id).heartbeat_interval_ms
+        group_config(&self.storage.config, &self.storage.image(), id).heartbeat_interval_ms
     }
 
     pub(super) fn consumer_session_ms(&self, id: &str) -> i32 {
-        group_config(&self.context.config, &self.context.image(), id).session_timeout_ms
+        group_config(&self.storage.config, &self.storage.image(), id).session_timeout_ms
     }
 
     /// Handles a ConsumerGroupHeartbeat. The caller waits for [`Durable`] before it answers.
@@ -38,7 +37,7 @@ impl GroupCoordinator {
         &self,
         id: &ByteString,
         heartbeat: Heartbeat,
-        access: Option<Access>,
+        is_seen: TopicFilter<'_>,
     ) -> Result<(HeartbeatReply, Durable), ConsumerGroupError> {
         let not_here = |code| ConsumerGroupError::new(code, String::new());
         let partition = self.partition(id).map_err(not_here)?;
@@ -51,7 +50,7 @@ impl GroupCoordinator {
         };
         let heartbeat = copied::heartbeat(heartbeat);
         let (reply, written) = self.update_group(&found, |coordinated, changes| {
-            self.apply_heartbeat(coordinated, heartbeat, access, changes)
+            self.apply_heartbeat(coordinated, heartbeat, is_seen, changes)
         });
         if reply.is_err() {
             partition.remove_if_unused(id, &found, self.now());
@@ -64,7 +63,7 @@ impl GroupCoordinator {
         &self,
         coordinated: &mut CoordinatedGroup,
         heartbeat: Heartbeat,
-        access: Option<Access>,
+        is_seen: TopicFilter<'_>,
         changes: &mut Changes,
     ) -> Result<HeartbeatReply, ConsumerGroupError> {
         if coordinated.deleted {
@@ -73,7 +72,7 @@ impl GroupCoordinator {
         }
         // No further change until the records of earlier ones are written.
         self.write_pending_records(coordinated).map_err(write_failed)?;
-        let (topics, now) = (self.topics_for(access), self.now());
+        let (topics, now) = (self.topics_for(is_seen), self.now());
         let session_timeout_ms = self.consumer_session_ms(coordinated.group.id());
         let classic = match &mut coordinated.group {
             Group::Classic(group) => group,
@@ -106,7 +105,7 @@ impl GroupCoordinator {
         &self,
         partitions: impl Iterator<Item = &'a TopicPartition>,
     ) -> Vec<(TopicId, i32)> {
-        let image = self.context.image();
+        let image = self.storage.image();
         let with_id = |partition: &TopicPartition| {
             Some((image.topic(&partition.topic)?.id, partition.partition.get()))
         };

@@ -19,7 +19,7 @@ impl GroupCoordinator {
 
     /// Like [`GroupCoordinator::remove_offsets_of_deleted_topics`]. Blocking.
     pub fn remove_deleted_topics_now(&self) {
-        let image = self.context.image();
+        let image = self.storage.image();
         for partition in self.partitions.all() {
             for found in partition.all() {
                 let mut coordinated = found.lock();

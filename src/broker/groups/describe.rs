@@ -4,7 +4,7 @@ use bytestring::ByteString;
 
 use super::GroupCoordinator;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::leadership::Durable;
 use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 
 /// A group of either protocol.

@@ -7,8 +7,6 @@ use parking_lot::Mutex;
 
 use super::GroupCoordinator;
 use crate::base::TopicId;
-use crate::broker::authorization::Access;
-use crate::broker::authorization::rights::SUBSCRIBE;
 use crate::group::Topics;
 use crate::meta::Image;
 
@@ -16,32 +14,34 @@ use crate::meta::Image;
 #[derive(Debug, Default)]
 pub struct ImageVersions(Mutex<(Arc<Image>, i64)>);
 
+/// Whether a client may describe a topic.
+pub type TopicFilter<'a> = &'a dyn Fn(&str) -> bool;
+
 /// The topics of one metadata image.
-pub struct ImageTopics {
+pub struct ImageTopics<'a> {
     image: Arc<Image>,
     version: i64,
-    /// The client that asks; `None` for all topics.
-    access: Option<Access>,
+    is_seen: TopicFilter<'a>,
 }
 
 impl GroupCoordinator {
     /// The topics of the current metadata image.
-    pub fn topics(&self) -> ImageTopics {
-        let image = self.context.image();
+    pub fn topics(&self) -> ImageTopics<'static> {
+        let image = self.storage.image();
         let mut last = self.image_versions.0.lock();
         if !Arc::ptr_eq(&last.0, &image) {
             *last = (image.clone(), last.1 + 1);
         }
-        ImageTopics { image, version: last.1, access: None }
+        ImageTopics { image, version: last.1, is_seen: &|_| true }
     }
 
     /// The same. Regular expressions match only the topics that the client may describe.
-    pub fn topics_for(&self, access: Option<Access>) -> ImageTopics {
-        ImageTopics { access, ..self.topics() }
+    pub fn topics_for<'a>(&self, is_seen: TopicFilter<'a>) -> ImageTopics<'a> {
+        ImageTopics { is_seen, ..self.topics() }
     }
 }
 
-impl Topics for ImageTopics {
+impl Topics for ImageTopics<'_> {
     fn version(&self) -> i64 {
         self.version
     }
@@ -56,9 +56,7 @@ impl Topics for ImageTopics {
     }
 
     fn names(&self) -> Vec<ByteString> {
-        let is_seen =
-            |name: &str| self.access.as_ref().is_none_or(|it| it.permits(SUBSCRIBE, name));
         let names = self.image.topics().map(|topic| topic.name.as_str());
-        names.filter(|name| is_seen(name)).map(Into::into).collect()
+        names.filter(|name| (self.is_seen)(name)).map(Into::into).collect()
     }
 }

@@ -12,7 +12,9 @@ use super::relocate::relocate;
 use crate::base::{ErrorCode, with_causes};
 use crate::broker::coordinator_topic::{CoordinatorTopic, LoadError, read_all};
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::Leadership;
+use crate::broker::led_partitions::PartitionsNow;
+use crate::broker::relocation::is_single_node;
 use crate::group::{ClassicGroup, Group};
 use crate::meta::Image;
 
@@ -21,7 +23,7 @@ impl GroupCoordinator {
     /// partitions, and loads those of won ones on the blocking pool. Meanwhile, requests for them
     /// get COORDINATOR_LOAD_IN_PROGRESS. Call this after the partitions got their roles.
     pub fn follow_leadership(self: &Arc<Self>) -> Option<JoinHandle<()>> {
-        let now = || self.context.partitions_now(CoordinatorTopic::Offsets);
+        let now = || PartitionsNow::of(&self.storage, CoordinatorTopic::Offsets);
         let to_load = self.partitions.follow(now);
         // No client of a new topic should have to retry.
         if to_load.iter().all(Leadership::is_empty) {
@@ -34,7 +36,7 @@ impl GroupCoordinator {
         let coordinator = self.clone();
         // A topic that this image lacks was deleted. A later topic of the same name must not inherit
         // its offsets.
-        let image = self.context.image();
+        let image = self.storage.image();
         Some(tokio::task::spawn_blocking(move || coordinator.load(to_load, &image)))
     }
 
@@ -44,7 +46,7 @@ impl GroupCoordinator {
     /// its groups, and serves partitions with misplaced groups at the end. Blocking.
     fn load(&self, to_load: Vec<Leadership>, image: &Arc<Image>) {
         let Some(partitioner) = self.partitions.partitioner() else { return };
-        let moves = self.context.is_single_node();
+        let moves = is_single_node(&self.storage);
         let mut remaining: BTreeMap<i32, Leadership> =
             to_load.into_iter().map(|leadership| (leadership.index(), leadership)).collect();
         let mut misplaced: BTreeMap<i32, LoadedPartition> = BTreeMap::new();
@@ -70,7 +72,7 @@ impl GroupCoordinator {
             relocate(self, partitioner, partitioned_as_kafka_until, &mut misplaced);
             misplaced.into_values().for_each(|partition| self.serve(partition, image));
         }
-        if !Arc::ptr_eq(image, &self.context.image()) {
+        if !Arc::ptr_eq(image, &self.storage.image()) {
             self.remove_deleted_topics_now();
         }
     }
@@ -98,21 +100,10 @@ impl GroupCoordinator {
     /// the newest one any more.
     fn read(&self, leadership: Leadership, partitioner: IdPartitioner) -> Option<LoadedPartition> {
         let mut loaded = LoadedPartition::new(leadership.clone(), partitioner);
-        let read = read_all(&leadership.partition, |batch| {
-            if !self.partitions.is_current(&leadership) {
-                return Err(LoadError::Superseded);
-            }
-            loaded.apply(batch, &self.consumer_settings)
-        });
-        if let Err(error) = read {
-            if self.partitions.loaded(&leadership, Err(ErrorCode::CoordinatorNotAvailable)) {
-                tracing::error!(
-                    partition = %leadership.partition.id,
-                    error = %with_causes(&error),
-                    "cannot load the groups of this partition; they are unavailable until it is \
-                     repaired"
-                );
-            }
+        if !self
+            .partitions
+            .replay(&leadership, |batch| loaded.apply(batch, &self.consumer_settings))
+        {
             return None;
         }
         if loaded.unknown_records > 0 {

@@ -6,7 +6,7 @@ use bytestring::ByteString;
 
 use crate::broker::coordinator_topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::Leadership;
 use crate::broker::relocation::{MisplacedRecords, is_moved};
 use crate::group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,

@@ -5,7 +5,7 @@ use bytestring::ByteString;
 
 use super::{GroupCoordinator, OffsetsTransaction};
 use crate::base::{ErrorCode, TopicPartition};
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::Leadership;
 use crate::group::{CommittedOffset, CoordinatorRecord};
 use crate::txn::{ProducerIdAndEpoch, TxnVersion};
 

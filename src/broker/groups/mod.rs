@@ -28,34 +28,35 @@ use std::time::Instant;
 
 use bytestring::ByteString;
 
-use super::coordinator_context::{CoordinatorContext, Durable};
+pub use copied::text as copy_text;
+pub use describe::GroupDescription;
+pub use misplaced_offsets::MisplacedOffsets;
+pub use offsets::{CommittedInGroup, OffsetCommit, OffsetsTransaction, existing_partition};
+
 use super::coordinator_topic::CoordinatorTopic;
+use super::leadership::Durable;
 use super::led_partitions::LedPartitions;
+use super::storage::Storage;
 use crate::base::{ErrorCode, TopicPartition};
 use crate::group::{
     Assignor, ClassicGroupSettings, ConsumerGroupSettings, CoordinatorRecord, MigrationPolicy, Now,
     Ticket,
 };
+use crate::os::steady_ms;
 use image_topics::ImageVersions;
 use partition::{CoordinatedGroup, GroupPartition, SharedGroup};
 use timer::Timer;
-
-pub use copied::text as copy_text;
-pub use describe::GroupDescription;
-pub use misplaced_offsets::MisplacedOffsets;
-pub use offsets::{CommittedInGroup, OffsetCommit, OffsetsTransaction, existing_partition};
 
 /// Group ids have to fit a record's key together with a topic name.
 const ID_AT_MOST: usize = 32_000;
 
 /// Coordinates the groups of this broker.
 pub struct GroupCoordinator {
-    context: CoordinatorContext,
+    storage: Arc<Storage>,
     classic_settings: ClassicGroupSettings,
     consumer_settings: ConsumerGroupSettings,
     partitions: LedPartitions<GroupPartition>,
     tickets: AtomicU64,
-    started: Instant,
     timer: Timer,
     image_versions: ImageVersions,
 }
@@ -67,8 +68,8 @@ impl std::fmt::Debug for GroupCoordinator {
 }
 
 impl GroupCoordinator {
-    pub fn new(context: CoordinatorContext) -> GroupCoordinator {
-        let config = &context.config;
+    pub fn new(storage: Arc<Storage>) -> GroupCoordinator {
+        let config = &storage.config;
         let named = config.consumer_assignors.iter().copied();
         GroupCoordinator {
             classic_settings: ClassicGroupSettings {
@@ -91,10 +92,9 @@ impl GroupCoordinator {
             },
             partitions: LedPartitions::default(),
             tickets: AtomicU64::new(0),
-            started: Instant::now(),
             timer: Timer::default(),
             image_versions: ImageVersions::default(),
-            context,
+            storage,
         }
     }
 
@@ -132,8 +132,7 @@ impl GroupCoordinator {
     }
 
     fn now(&self) -> Now {
-        let steady_ms = i64::try_from(self.started.elapsed().as_millis()).unwrap_or(i64::MAX);
-        Now { steady_ms, wall_ms: self.context.now().0 }
+        Now { steady_ms: steady_ms(), wall_ms: self.storage.now().0 }
     }
 
     /// The partition of `__consumer_offsets` that holds a group, on whatever broker.
@@ -141,7 +140,7 @@ impl GroupCoordinator {
     /// # Errors
     /// COORDINATOR_NOT_AVAILABLE if it does not exist.
     pub fn offsets_partition(&self, id: &str) -> Result<TopicPartition, ErrorCode> {
-        let found = CoordinatorTopic::Offsets.partition_for(&self.context.image(), id);
+        let found = CoordinatorTopic::Offsets.partition_for(&self.storage.image(), id);
         found.ok_or(ErrorCode::CoordinatorNotAvailable)
     }
 

@@ -7,7 +7,7 @@ use bytestring::ByteString;
 use super::store::AppendedRecords;
 use super::{CoordinatedGroup, GroupCoordinator, GroupPartition, SharedGroup};
 use crate::base::{ErrorCode, PartitionIndex, TopicPartition};
-use crate::broker::coordinator_context::Durable;
+use crate::broker::leadership::Durable;
 use crate::group::{CommittedOffset, Committer, CoordinatorRecord, Group};
 use crate::log::VerificationGuard;
 use crate::meta::Topic;
@@ -123,7 +123,7 @@ impl GroupCoordinator {
     ) -> Result<Durable, ErrorCode> {
         self.check_committer(&mut coordinated.group, &commit)?;
         let OffsetCommit { group, offsets, .. } = commit;
-        let image = self.context.image();
+        let image = self.storage.image();
         for (partition, _) in &offsets {
             // The topic may have been deleted since the handler looked it up. Its offsets have been
             // removed then, and nothing would remove this one.

@@ -9,8 +9,7 @@ use tokio::sync::oneshot;
 
 use super::copied;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::{Durable, until_durable};
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::{Durable, Leadership, until_durable};
 use crate::group::{
     ClassicGroup, ClassicGroupSettings, CommittedOffsets, CoordinatorRecord, Group, JoinGroupReply,
     Now, SyncGroupReply, Ticket,

@@ -13,7 +13,9 @@ use crate::broker::coordinator_topic::{
     DECOMPRESSED_AT_MOST, LoadError, Unwritable, marker_commits, read_all,
 };
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::relocation::{MisplacedRecords, MoveError, MovedRecord, is_moved, some_of};
+use crate::broker::relocation::{
+    MisplacedRecords, MoveError, MovedRecord, append_moved, is_moved, remove_misplaced, some_of,
+};
 use crate::group::merge::{GroupCopy, TimedRecord, merge};
 use crate::group::{CoordinatorRecord, RecordError};
 use crate::record::{Batch, records};
@@ -38,7 +40,7 @@ pub(super) fn relocate(
         partitioner,
         ids: &ids,
         partitioned_as_kafka_until,
-        retention_ms: coordinator.context.config.offsets_retention_ms,
+        retention_ms: coordinator.storage.config.offsets_retention_ms,
         by_id: HashMap::new(),
         pending: HashMap::new(),
     };
@@ -75,7 +77,8 @@ pub(super) fn relocate(
     let done = written.and_then(|()| {
         let is_moved = |id: &ByteString| loaded.contains_key(&partitioner.partition_for(id));
         loaded.values().try_for_each(|loaded| {
-            coordinator.context.remove_misplaced(
+            remove_misplaced(
+                &coordinator.storage,
                 &loaded.leadership.partition,
                 &loaded.misplaced,
                 is_moved,
@@ -149,7 +152,7 @@ fn write(
     let (partition, mut done) = (loaded.leadership.partition.clone(), Ok(()));
     for batch in batches(missing) {
         let appended = encode(&batch)
-            .and_then(|records| coordinator.context.append_moved(&partition, &records));
+            .and_then(|records| append_moved(&coordinator.storage, &partition, &records));
         let base = match appended {
             Ok(base) => base,
             Err(error) => {

@@ -4,10 +4,10 @@ use bytestring::ByteString;
 
 use super::{GroupCoordinator, OffsetsTransaction};
 use crate::base::{ErrorCode, Millis, with_causes};
-use crate::broker::coordinator_context::{Durable, append_error_code};
 use crate::broker::coordinator_topic::build;
-use crate::broker::led_partitions::Leadership;
-use crate::broker::txns::{Refusal, begin_verification};
+use crate::broker::leadership::{
+    Durable, Leadership, TxnRefusal, append_error_code, begin_verification,
+};
 use crate::group::CoordinatorRecord;
 use crate::log::{Verification, VerificationGuard};
 use crate::record::{Batch, BatchOptions, BatchProducer};
@@ -48,7 +48,7 @@ impl GroupCoordinator {
         id: &str,
         records: &[CoordinatorRecord],
     ) -> Result<AppendedRecords, ErrorCode> {
-        let now = self.context.now();
+        let now = self.storage.now();
         let Some(batch) = build_batch(id, records, BatchOptions::default(), now)? else {
             return Ok(AppendedRecords { at: -1, durable: None });
         };
@@ -70,7 +70,7 @@ impl GroupCoordinator {
         transaction: &OffsetsTransaction<'_>,
     ) -> Result<AppendedRecords, ErrorCode> {
         let OffsetsTransaction { producer, version, guard, admit } = transaction;
-        let now = self.context.now();
+        let now = self.storage.now();
         let options = BatchOptions {
             producer: BatchProducer { id: producer.id, epoch: producer.epoch, base_sequence: -1 },
             transactional: true,
@@ -91,7 +91,7 @@ impl GroupCoordinator {
             },
         };
         let appended = self.append_batch(leadership, id, &batch, now, guard);
-        appended.map_err(|error| Refusal::Append(error).into())
+        appended.map_err(|error| TxnRefusal::Append(error).into())
     }
 
     fn append_batch(
@@ -102,7 +102,7 @@ impl GroupCoordinator {
         now: Millis,
         guard: Option<VerificationGuard>,
     ) -> Result<AppendedRecords, AppendError> {
-        let appended = self.context.append(leadership, batch, now, guard);
+        let appended = leadership.append(&self.storage, batch, now, guard);
         let (at, durable) = appended.inspect_err(|error| {
             tracing::debug!(
                 group = id,

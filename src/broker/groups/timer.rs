@@ -48,9 +48,9 @@ impl Timer {
 }
 
 impl GroupCoordinator {
-    /// Handles deadlines until `stopping` is cancelled. After a pause of the process or its machine,
+    /// Handles deadlines. After a pause of the process or its machine,
     /// the heartbeats that wait in the sockets count before any session ends.
-    pub async fn run(self: Arc<Self>, stopping: CancellationToken) {
+    pub async fn run(self: Arc<Self>) {
         loop {
             let late = self.timer.next().map_or(0, |next| self.now().steady_ms - next);
             if late > LATE_MS {
@@ -65,7 +65,6 @@ impl GroupCoordinator {
             tokio::select! {
                 () = tokio::time::sleep(wait) => {}
                 () = self.timer.earlier.notified() => {}
-                () = stopping.cancelled() => return,
             }
         }
     }
@@ -107,7 +106,7 @@ impl GroupCoordinator {
     }
 
     fn expire_in(&self, partition: &GroupPartition, found: &SharedGroup) {
-        let (now, retention_ms) = (self.now(), self.context.config.offsets_retention_ms);
+        let (now, retention_ms) = (self.now(), self.storage.config.offsets_retention_ms);
         let mut coordinated = found.lock();
         let id = coordinated.group.id().clone();
         let expired = coordinated.offsets.expired(&coordinated.group, retention_ms, now.wall_ms);

@@ -3,7 +3,7 @@
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup};
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::leadership::Durable;
 use crate::group::{ConsumerGroupRecord, CoordinatorRecord, Effect, Group};
 
 /// The results of a change.

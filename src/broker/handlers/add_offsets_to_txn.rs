@@ -2,12 +2,15 @@
 //! PRODUCER_FENCED.
 
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
+use crate::broker::leadership::{Durable, until_durable};
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{ADD_GROUP, ADD_OFFSETS_TO_TRANSACTION};
 use crate::broker::txns::InTransaction;
 use crate::txn::{ProducerIdAndEpoch, TxnVersion};
+use crate::wire::Fields as _;
 use crate::wire::add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
 
 pub fn handle(call: Call<AddOffsetsToTxnRequest>) -> Reply<AddOffsetsToTxnResponse> {
@@ -37,5 +40,19 @@ fn add(node: &Node, request: AddOffsetsToTxnRequest) -> Result<Durable, ErrorCod
 }
 
 fn respond(code: ErrorCode) -> AddOffsetsToTxnResponse {
-    AddOffsetsToTxnResponse { error_code: code.to_wire(), ..Default::default() }
+    AddOffsetsToTxnResponse::failed(code)
+}
+
+impl Guarded for AddOffsetsToTxnRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AddOffsetsToTxnResponse> {
+        let refused = if !access.allows(ADD_OFFSETS_TO_TRANSACTION, &self.transactional_id) {
+            ADD_OFFSETS_TO_TRANSACTION
+        } else if !access.allows(ADD_GROUP, &self.group_id) {
+            ADD_GROUP
+        } else {
+            return Checked::Allowed;
+        };
+        let error_code = refused.error().to_wire();
+        Checked::Refused(AddOffsetsToTxnResponse { error_code, ..Default::default() })
+    }
 }

@@ -5,13 +5,18 @@
 //!   to a transaction (KIP-890)
 //! - v5: TRANSACTION_ABORTABLE
 
+use std::collections::HashSet;
+
 use crate::base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
+use crate::broker::leadership::{Durable, until_durable};
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
 use crate::broker::txns::InTransaction;
 use crate::txn::{ProducerIdAndEpoch, TxnVersion};
+use crate::wire::Fields as _;
 use crate::wire::add_partitions_to_txn::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnRequest, AddPartitionsToTxnResponse,
     AddPartitionsToTxnResult, AddPartitionsToTxnTopic, AddPartitionsToTxnTopicResult,
@@ -150,4 +155,61 @@ fn by_topic(outcomes: Outcomes) -> Vec<AddPartitionsToTxnTopicResult> {
         }
     });
     topics.collect()
+}
+
+impl Guarded for AddPartitionsToTxnRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AddPartitionsToTxnResponse> {
+        if access.version >= 4 {
+            return match access.allows_cluster(ADD_AS_BROKER) {
+                true => Checked::Allowed,
+                false => {
+                    Checked::Refused(AddPartitionsToTxnResponse::failed(ADD_AS_BROKER.error()))
+                }
+            };
+        }
+        let topics = std::mem::take(&mut self.v3_and_below_topics);
+        let respond = |code: &dyn Fn(&AddPartitionsToTxnTopic, i32) -> ErrorCode| {
+            let results = topics.iter().map(|topic| topic_result(topic, code)).collect();
+            Checked::Refused(AddPartitionsToTxnResponse {
+                results_by_topic_v3_and_below: results,
+                ..Default::default()
+            })
+        };
+        if !access.allows(ADD_TO_TRANSACTION, &self.v3_and_below_transactional_id) {
+            return respond(&|_, _| ADD_TO_TRANSACTION.error());
+        }
+        let names = topics.iter().map(|topic| &*topic.name);
+        let refused: HashSet<&str> = names.filter(|name| !access.allows(ADD_TOPIC, name)).collect();
+        if refused.is_empty() {
+            self.v3_and_below_topics = topics;
+            return Checked::Allowed;
+        }
+        // All partitions are added, or none.
+        respond(&|topic, index| {
+            let partitions =
+                access.image.topic(&topic.name).map_or(0, |topic| topic.partitions.len());
+            let exists = usize::try_from(index).is_ok_and(|index| index < partitions);
+            match refused.contains(&*topic.name) {
+                true => ADD_TOPIC.error(),
+                false if exists => ErrorCode::OperationNotAttempted,
+                false => ErrorCode::UnknownTopicOrPartition,
+            }
+        })
+    }
+}
+
+fn topic_result(
+    topic: &AddPartitionsToTxnTopic,
+    code: &dyn Fn(&AddPartitionsToTxnTopic, i32) -> ErrorCode,
+) -> AddPartitionsToTxnTopicResult {
+    let partitions = topic.partitions.iter().map(|index| AddPartitionsToTxnPartitionResult {
+        partition_index: *index,
+        partition_error_code: code(topic, *index).to_wire(),
+        ..Default::default()
+    });
+    AddPartitionsToTxnTopicResult {
+        name: topic.name.clone(),
+        results_by_partition: partitions.collect(),
+        ..Default::default()
+    }
 }

@@ -1,16 +1,17 @@
 //! AlterClientQuotas (key 49), v0 to v1. Sets and removes quotas (KIP-546). Refuses an invalid entity,
 //! key or value with error 42, and changes nothing of that entity.
 
+use super::common::api_error::ApiError;
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::ALTER_QUOTAS;
 use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
 use crate::wire::alter_client_quotas::{
-    AlterClientQuotasRequest, AlterClientQuotasResponse, response,
+    self, AlterClientQuotasRequest, AlterClientQuotasResponse, response,
 };
-
-use super::common::api_error::ApiError;
 
 pub fn handle(call: Call<AlterClientQuotasRequest>) -> Reply<AlterClientQuotasResponse> {
     let Call { node, request, .. } = call;
@@ -39,9 +40,24 @@ async fn alter(node: &Node, request: AlterClientQuotasRequest) -> Result<Cluster
         true => command.decide(&node.image())?.0,
         false => {
             let answer = node.store.submit(command).await?;
-            node.quotas.refresh(|| node.image());
+            node.server.quotas.refresh(|| node.image());
             answer
         }
     };
     Ok(answer.cluster())
+}
+
+impl Guarded for AlterClientQuotasRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AlterClientQuotasResponse> {
+        if access.allows_cluster(ALTER_QUOTAS) {
+            return Checked::Allowed;
+        }
+        let entry = |entry: &alter_client_quotas::EntryData| response::EntryData {
+            error_code: ALTER_QUOTAS.error().to_wire(),
+            entity: entry.entity.clone(),
+            ..Default::default()
+        };
+        let entries = self.entries.iter().map(entry).collect();
+        Checked::Refused(AlterClientQuotasResponse { entries, ..Default::default() })
+    }
 }

@@ -3,9 +3,10 @@
 //! (KIP-339).
 
 use super::common::alter_resource::change;
-use super::common::api_error::{ApiError, duplicates, error_fields};
+use super::common::api_error::{ApiError, error_fields};
 use super::common::config_entries::BROKER_LOGGER;
 use crate::base::ErrorCode;
+use crate::broker::authorization::repeated;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
 use crate::meta::ConfigOp;
@@ -19,7 +20,7 @@ pub fn handle(call: Call<AlterConfigsRequest>) -> Reply<AlterConfigsResponse> {
         let name = |resource: &AlterConfigsResource| {
             (resource.resource_type, resource.resource_name.clone())
         };
-        let duplicates = duplicates(request.resources.iter().map(name));
+        let duplicates = repeated(request.resources.iter().map(name));
         let mut responses = Vec::new();
         for resource in request.resources {
             let outcome = match changes(&resource) {

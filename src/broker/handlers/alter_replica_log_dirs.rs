@@ -11,10 +11,12 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use crate::base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dir_moves;
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::ALTER_LOG_DIRS;
 use crate::wire::alter_replica_log_dirs::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsRequest,
     AlterReplicaLogDirsResponse,
@@ -86,7 +88,30 @@ fn move_one(node: &Arc<Node>, topic: &str, index: i32, path: &Path) -> Result<()
         refused.code()
     })?;
     if let Some((partition, future)) = begun {
-        dir_moves::start(node, partition, future);
+        dir_moves::start(&node.storage, partition, future);
     }
     Ok(())
+}
+
+impl Guarded for AlterReplicaLogDirsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AlterReplicaLogDirsResponse> {
+        if access.allows_cluster(ALTER_LOG_DIRS) {
+            return Checked::Allowed;
+        }
+        let topics = self.dirs.iter().flat_map(|dir| &dir.topics).map(|topic| {
+            let partitions =
+                topic.partitions.iter().map(|index| AlterReplicaLogDirPartitionResult {
+                    partition_index: *index,
+                    error_code: ALTER_LOG_DIRS.error().to_wire(),
+                    ..Default::default()
+                });
+            AlterReplicaLogDirTopicResult {
+                topic_name: topic.name.clone(),
+                partitions: partitions.collect(),
+                ..Default::default()
+            }
+        });
+        let results = topics.collect();
+        Checked::Refused(AlterReplicaLogDirsResponse { results, ..Default::default() })
+    }
 }

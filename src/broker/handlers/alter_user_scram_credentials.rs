@@ -1,8 +1,14 @@
 //! AlterUserScramCredentials (key 51), v0. Sets and deletes passwords of SCRAM (KIP-554).
 
+use std::collections::BTreeSet;
+
+use bytestring::ByteString;
+
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::ALTER_USERS;
 use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
 use crate::wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
@@ -32,4 +38,22 @@ pub fn handle(
         let results = names.into_iter().map(refused).collect();
         AlterUserScramCredentialsResponse { results, ..Default::default() }
     })
+}
+
+impl Guarded for AlterUserScramCredentialsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AlterUserScramCredentialsResponse> {
+        if access.allows_cluster(ALTER_USERS) {
+            return Checked::Allowed;
+        }
+        let deleted = self.deletions.iter().map(|deletion| &deletion.name);
+        let names = deleted.chain(self.upsertions.iter().map(|upsertion| &upsertion.name));
+        let names: BTreeSet<&ByteString> = names.collect();
+        let result = |user: &ByteString| AlterUserScramCredentialsResult {
+            user: user.clone(),
+            error_code: ALTER_USERS.error().to_wire(),
+            ..Default::default()
+        };
+        let results = names.into_iter().map(result).collect();
+        Checked::Refused(AlterUserScramCredentialsResponse { results, ..Default::default() })
+    }
 }

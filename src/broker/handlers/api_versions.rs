@@ -8,11 +8,12 @@
 use bytestring::ByteString;
 
 use crate::base::ErrorCode;
-use crate::broker::cluster::FORWARDED;
-use crate::broker::controller::controller_served;
-use crate::broker::dispatch::{Call, Dispatched, SERVED, Served};
+use crate::broker::dispatch::Call;
+use crate::broker::dispatched::Dispatched;
 use crate::broker::node::Node;
+use crate::broker::origin::Origin;
 use crate::broker::reply::{Reply, frame};
+use crate::broker::served::Served;
 use crate::meta::BROKER_FEATURES;
 use crate::net::ListenerName;
 use crate::raft::KRAFT_VERSION;
@@ -69,7 +70,7 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
     let supported_features: Vec<SupportedFeatureKey> =
         supported.map(|(name, lowest, highest)| feature(name, *lowest, *highest)).collect();
     Reply::ready(ApiVersionsResponse {
-        api_keys: api_keys(&call.node, &call.origin.listener),
+        api_keys: api_keys(&call.node, &call.origin),
         supported_features,
         finalized_features_epoch: status.high_watermark,
         finalized_features: finalized_features.collect(),
@@ -79,12 +80,12 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
 
 /// In a cluster, the active controller handles some of the APIs, in its own versions. A controller that
 /// is not active passes on some requests that it does not serve its own clients.
-fn api_keys(node: &Node, listener: &ListenerName) -> Vec<ApiVersion> {
+fn api_keys(node: &Node, origin: &Origin) -> Vec<ApiVersion> {
     let api = |served: &Served| range(served.api.key, served.advertised_min, served.max);
-    if node.has_controller_at(listener) {
-        return controller_served().map(api).collect();
+    if origin.is_for_controller {
+        return Served::by_controllers().map(api).collect();
     }
-    let served = SERVED.iter().map(api).collect();
+    let served = Served::by_brokers().map(api).collect();
     match &node.cluster {
         Some(cluster) => with_forwarded(served, &cluster.controller_versions()),
         None => served,
@@ -95,8 +96,10 @@ fn api_keys(node: &Node, listener: &ListenerName) -> Vec<ApiVersion> {
 /// a controller yet lists its own ones, as Kafka does: clients would take a missing API for an old broker.
 fn with_forwarded(mut served: Vec<ApiVersion>, forwarded: &[(i16, (i16, i16))]) -> Vec<ApiVersion> {
     if !forwarded.is_empty() {
-        served.retain(|api| !FORWARDED.contains(&api.api_key));
-        served.extend(forwarded.iter().map(|(key, (min, max))| range(*key, *min, *max)));
+        let is_forwarded = |key: i16| Served::find(key).is_some_and(Served::is_forwarded);
+        served.retain(|api| !is_forwarded(api.api_key));
+        let forwarded = forwarded.iter().filter(|(key, _)| is_forwarded(*key));
+        served.extend(forwarded.map(|(key, (min, max))| range(*key, *min, *max)));
         served.sort_unstable_by_key(|api| api.api_key);
     }
     served
@@ -107,12 +110,10 @@ fn range(api_key: i16, min_version: i16, max_version: i16) -> ApiVersion {
 }
 
 /// The response to an unknown version.
-pub fn unsupported(correlation_id: i32) -> Result<Dispatched, EncodeError> {
-    let key = ApiVersionsRequest::API.key;
-    let own = SERVED.iter().filter(|served| served.api.key == key);
+pub fn unsupported(own: &Served, correlation_id: i32) -> Result<Dispatched, EncodeError> {
     let response = ApiVersionsResponse {
         error_code: ErrorCode::UnsupportedVersion.to_wire(),
-        api_keys: own.map(|served| range(key, served.advertised_min, served.max)).collect(),
+        api_keys: vec![range(own.api.key, own.advertised_min, own.max)],
         ..Default::default()
     };
     Ok(Dispatched::Ready(frame::<ApiVersionsRequest>(&response.into(), 0, correlation_id)?))

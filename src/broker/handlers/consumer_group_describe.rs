@@ -4,20 +4,24 @@
 
 use bytestring::ByteString;
 
-use super::describe_groups::GROUP_OPERATIONS;
+use crate::auth::ResourceType;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::authorization::{
+    Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::groups::GroupDescription;
+use crate::broker::leadership::Durable;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{DESCRIBE_ASSIGNMENT, DESCRIBE_CONSUMERS};
 use crate::group::{
     ConsumerGroupDescription, ConsumerGroupError, ConsumerMemberDescription, PartitionsById,
 };
 use crate::meta::Image;
 use crate::wire::consumer_group_describe::{
     Assignment, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DescribedGroup,
-    Member, TopicPartitions,
+    DescribedGroup as ConsumerGroup, Member, TopicPartitions,
 };
 
 pub fn handle(call: Call<ConsumerGroupDescribeRequest>) -> Reply<ConsumerGroupDescribeResponse> {
@@ -117,4 +121,44 @@ fn assignment_response(image: &Image, partitions: PartitionsById) -> Assignment 
         })
     });
     Assignment { topic_partitions: topics.collect(), ..Default::default() }
+}
+
+impl Guarded for ConsumerGroupDescribeRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.group_ids)
+    }
+
+    fn authorize(&mut self, access: &Access) -> Checked<ConsumerGroupDescribeResponse> {
+        let refused =
+            take_refused(&mut self.group_ids, |group| access.check(DESCRIBE_CONSUMERS, group));
+        let (access, with_operations) = (access.clone(), self.include_authorized_operations);
+        let refusal =
+            |(group_id, error_code)| ConsumerGroup { group_id, error_code, ..Default::default() };
+        Checked::partly(move |response: &mut ConsumerGroupDescribeResponse| {
+            for group in &mut response.groups {
+                if with_operations {
+                    group.authorized_operations =
+                        access.operations(ResourceType::Group, &group.group_id);
+                }
+                if !sees_assignments(&access, group) {
+                    group.error_code = DESCRIBE_ASSIGNMENT.error().to_wire();
+                    group.error_message =
+                        Some("members of the group read topics that you may not describe".into());
+                    group.members.clear();
+                }
+            }
+            response.groups.extend(refused.into_iter().map(refusal));
+        })
+    }
+}
+
+fn sees_assignments(access: &Access, group: &ConsumerGroup) -> bool {
+    let is_seen = |assignment: &Assignment| {
+        let mut topics = assignment.topic_partitions.iter();
+        topics.all(|topic| access.permits(DESCRIBE_ASSIGNMENT, &topic.topic_name))
+    };
+    group
+        .members
+        .iter()
+        .all(|member| is_seen(&member.assignment) && is_seen(&member.target_assignment))
 }

@@ -7,9 +7,10 @@ use bytestring::ByteString;
 
 use super::join_group::new_member_id;
 use crate::base::ErrorCode;
-use crate::broker::authorization::Access;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::{CONSUMER_HEARTBEAT, SUBSCRIBE};
 use crate::group::{ConsumerGroupError, Heartbeat, HeartbeatReply, PartitionsById, is_blank};
 use crate::wire::consumer_group_heartbeat::{
     Assignment, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, TopicPartitions,
@@ -31,7 +32,8 @@ pub fn handle(call: Call<ConsumerGroupHeartbeatRequest>) -> Reply<ConsumerGroupH
     }
     let interval = node.groups.consumer_heartbeat_ms(&group);
     let access = Access::new::<ConsumerGroupHeartbeatRequest>(&node, &call.origin, call.version);
-    match node.groups.consumer_heartbeat(&group, read(call), access) {
+    let is_seen = |topic: &str| access.as_ref().is_none_or(|it| it.permits(SUBSCRIBE, topic));
+    match node.groups.consumer_heartbeat(&group, read(call), &is_seen) {
         Ok((beaten, durable)) => {
             Reply::once_durable(durable, respond(beaten, interval), |_, code| {
                 refuse(ConsumerGroupError::new(code, String::new()))
@@ -99,5 +101,23 @@ fn refuse(refused: ConsumerGroupError) -> ConsumerGroupHeartbeatResponse {
         error_code: refused.code.to_wire(),
         error_message: message,
         ..Default::default()
+    }
+}
+
+impl Guarded for ConsumerGroupHeartbeatRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<ConsumerGroupHeartbeatResponse> {
+        let may_subscribe = || {
+            let mut names = self.subscribed_topic_names.iter().flatten();
+            names.all(|name| access.allows(SUBSCRIBE, name))
+        };
+        let refused = if !access.allows(CONSUMER_HEARTBEAT, &self.group_id) {
+            CONSUMER_HEARTBEAT
+        } else if !may_subscribe() {
+            SUBSCRIBE
+        } else {
+            return Checked::Allowed;
+        };
+        let error_code = refused.error().to_wire();
+        Checked::Refused(ConsumerGroupHeartbeatResponse { error_code, ..Default::default() })
     }
 }

@@ -8,8 +8,10 @@ use crate::auth::{
     ResourceType,
 };
 use crate::base::{ErrorCode, TopicId};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::CREATE_ACLS;
 use crate::meta::{AclCommand, Command};
 use crate::wire::create_acls::{
     AclCreation, AclCreationResult, CreateAclsRequest, CreateAclsResponse,
@@ -28,7 +30,7 @@ pub fn handle(call: Call<CreateAclsRequest>) -> Reply<CreateAclsResponse> {
             request.creations.into_iter().map(parse).collect();
         if let Some((acl, cause)) =
             parsed.iter().flatten().find_map(|acl| Some((acl, mismatch(acl)?)))
-            && let Some(suppressed) = node.log_limiter.allow()
+            && let Some(suppressed) = node.server.log_limiter.allow()
         {
             tracing::warn!(acl = acl.to_string(), cause, suppressed, "an ACL has no effect");
         }
@@ -88,4 +90,16 @@ fn parse(acl: AclCreation, has_ranges: bool) -> Result<Acl, ApiError> {
         permission: Permission::from_wire(acl.permission_type)
             .ok_or_else(|| unknown("permission", acl.permission_type))?,
     })
+}
+
+impl Guarded for CreateAclsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<CreateAclsResponse> {
+        if access.allows_cluster(CREATE_ACLS) {
+            return Checked::Allowed;
+        }
+        let error_code = CREATE_ACLS.error().to_wire();
+        let result = AclCreationResult { error_code, error_message: None, ..Default::default() };
+        let results = vec![result; self.creations.len()];
+        Checked::Refused(CreateAclsResponse { results, ..Default::default() })
+    }
 }

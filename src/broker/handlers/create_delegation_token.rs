@@ -4,8 +4,10 @@
 use super::common::tokens::{NO_TIME, check_client, submit};
 use crate::auth::{Principal, token_hmac};
 use crate::base::{Secret, TopicId};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::CREATE_TOKEN;
 use crate::meta::{NewToken, TokenChange};
 use crate::wire::SecretBytes;
 use crate::wire::create_delegation_token::{
@@ -80,4 +82,21 @@ pub fn handle(call: Call<CreateDelegationTokenRequest>) -> Reply<CreateDelegatio
         }
         response
     })
+}
+
+impl Guarded for CreateDelegationTokenRequest {
+    /// Everyone may have own tokens.
+    fn authorize(&mut self, access: &Access) -> Checked<CreateDelegationTokenResponse> {
+        let owner = owner(self, &access.principal);
+        let is_allowed = !access.may_use_tokens
+            || owner == access.principal
+            || access.allows(CREATE_TOKEN, &owner.to_string());
+        match is_allowed {
+            true => Checked::Allowed,
+            false => Checked::Refused(CreateDelegationTokenResponse {
+                error_code: CREATE_TOKEN.error().to_wire(),
+                ..response(access.version, &owner, &access.principal)
+            }),
+        }
+    }
 }

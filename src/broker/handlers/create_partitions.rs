@@ -5,12 +5,16 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::common::api_error::{ApiError, duplicates, error_fields};
+use super::common::api_error::{ApiError, error_fields};
 use super::common::mutation_quota::MutationQuota;
 use crate::base::{ErrorCode, TopicId};
+use crate::broker::authorization::{
+    Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::CREATE_PARTITIONS;
 use crate::meta::{Command, MorePartitions, Refused};
 use crate::wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
@@ -24,7 +28,7 @@ pub fn handle(call: Call<CreatePartitionsRequest>) -> Reply<CreatePartitionsResp
     let Call { node, version, request, quota, .. } = call;
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
     Reply::later(async move {
-        let duplicates = duplicates(request.topics.iter().map(|topic| topic.name.clone()));
+        let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
         let mut seen = HashSet::new();
         let (repeated, once): (Vec<_>, Vec<_>) = request
             .topics
@@ -81,4 +85,24 @@ async fn create(
     let committed = node.store.submit(command).await;
     node.apply_metadata().await;
     Ok(committed?.topics())
+}
+
+impl Guarded for CreatePartitionsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<CreatePartitionsResponse> {
+        let repeated = repeated(self.topics.iter().map(|topic| topic.name.clone()));
+        let mut refused = take_refused(&mut self.topics, |topic| {
+            let checked = access.check(CREATE_PARTITIONS, &topic.name);
+            checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
+        });
+        keep_first(&mut refused, |topic| topic.name.clone());
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (CreatePartitionsTopic, i16)| {
+            CreatePartitionsTopicResult { name: topic.name, error_code, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut CreatePartitionsResponse| {
+            response.results.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

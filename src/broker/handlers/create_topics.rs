@@ -1,5 +1,5 @@
 //! CreateTopics (key 19), v2 to v7. Creates or refuses each topic independently, but refuses all if
-//! they have more than 10,000 partitions together. Naming a topic duplicates is an error. −1
+//! they have more than 10,000 partitions together. Naming a topic twice is an error. −1
 //! partitions or replicas mean the broker's defaults, and are required with explicit assignments.
 //! v5: the new topics' configs; v7: their ids. A client beyond its `controller_mutation_rate` gets
 //! error 89 for a topic; before v6, it pauses afterwards.
@@ -7,13 +7,18 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use super::common::api_error::{ApiError, duplicates, error_fields};
+use super::common::api_error::{ApiError, error_fields};
 use super::common::config_entries::topic_entries;
 use super::common::mutation_quota::MutationQuota;
+use crate::auth::CLUSTER_NAME;
 use crate::base::{ErrorCode, TopicId};
+use crate::broker::authorization::{
+    Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, SEE_NEW_CONFIGS};
 use crate::config::TopicConfig;
 use crate::meta::{
     Command, ConfigScope, Image, MAX_NEW_PARTITIONS, NewTopic, Refused, check_new_topic,
@@ -36,7 +41,7 @@ pub fn handle(call: Call<CreateTopicsRequest>) -> Reply<CreateTopicsResponse> {
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
     Reply::later(async move {
         let mut seen = HashSet::new();
-        let duplicates = duplicates(request.topics.iter().map(|topic| topic.name.clone()));
+        let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
         let total = check_partition_total(&request.topics, node.config.num_partitions);
         let before = node.image();
         let defaults = topic_defaults(&node.config, &before);
@@ -70,8 +75,7 @@ pub fn handle(call: Call<CreateTopicsRequest>) -> Reply<CreateTopicsResponse> {
         let topics: Vec<TopicSpec> =
             checked.iter().filter_map(|(_, spec)| spec.as_ref().ok()).cloned().collect();
         // Another controller must not wait for this one to find the active controller.
-        let is_misdirected =
-            node.has_controller_at(&origin.listener) && node.active_controller().is_none();
+        let is_misdirected = origin.is_for_controller && node.active_controller().is_none();
         let made = match is_misdirected {
             true => {
                 Err(ApiError::new(ErrorCode::NotController, "another controller may be active"))
@@ -213,5 +217,43 @@ fn result(
         replication_factor,
         configs: Some(configs.collect()),
         ..Default::default()
+    }
+}
+
+impl Guarded for CreateTopicsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<CreateTopicsResponse> {
+        let mut refused = Vec::new();
+        if !access.permits(CREATE_ANY_TOPIC, CLUSTER_NAME) {
+            let repeated = repeated(self.topics.iter().map(|topic| topic.name.clone()));
+            refused = take_refused(&mut self.topics, |topic| {
+                let checked = access.check(CREATE_TOPIC, &topic.name);
+                checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
+            });
+            keep_first(&mut refused, |topic| topic.name.clone());
+        }
+        let access = access.clone();
+        let refusal = |(topic, error_code): (CreatableTopic, i16)| CreatableTopicResult {
+            name: topic.name,
+            error_code,
+            error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
+                true => "Authorization failed.".into(),
+                false => "the request names this topic twice".into(),
+            }),
+            ..Default::default()
+        };
+        Checked::partly(move |response: &mut CreateTopicsResponse| {
+            let created = response.topics.iter_mut().filter(|topic| topic.error_code == 0);
+            created.for_each(|topic| hide_configs(topic, &access));
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
+}
+
+/// Removes what only clients with the right to describe the configs may see.
+fn hide_configs(topic: &mut CreatableTopicResult, access: &Access) {
+    if !access.permits(SEE_NEW_CONFIGS, &topic.name) {
+        topic.topic_config_error_code = SEE_NEW_CONFIGS.error().to_wire();
+        (topic.num_partitions, topic.replication_factor) = (-1, -1);
+        topic.configs = Some(Vec::new());
     }
 }

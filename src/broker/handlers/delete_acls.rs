@@ -4,8 +4,10 @@
 use super::common::acl_filter::{check_enabled, parse};
 use super::common::api_error::{ApiError, error_fields};
 use crate::auth::{Acl, AclFilter};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::DELETE_ACLS;
 use crate::meta::{AclCommand, Answer, Command};
 use crate::wire::delete_acls::{
     DeleteAclsFilterResult, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,
@@ -55,5 +57,18 @@ fn matching(acl: Acl) -> DeleteAclsMatchingAcl {
         operation: acl.operation.to_wire(),
         permission_type: acl.permission.to_wire(),
         ..Default::default()
+    }
+}
+
+impl Guarded for DeleteAclsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DeleteAclsResponse> {
+        if access.allows_cluster(DELETE_ACLS) {
+            return Checked::Allowed;
+        }
+        let error_code = DELETE_ACLS.error().to_wire();
+        let result =
+            DeleteAclsFilterResult { error_code, error_message: None, ..Default::default() };
+        let filter_results = vec![result; self.filters.len()];
+        Checked::Refused(DeleteAclsResponse { filter_results, ..Default::default() })
     }
 }

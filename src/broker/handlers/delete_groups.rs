@@ -1,8 +1,10 @@
 //! DeleteGroups (key 42), v0 to v3. Deletes groups without members, and their offsets (KIP-229).
 
-use crate::broker::coordinator_context::until_durable;
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
+use crate::broker::leadership::until_durable;
 use crate::broker::reply::Reply;
+use crate::broker::table::DELETE_GROUP;
 use crate::wire::delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse};
 
 pub fn handle(call: Call<DeleteGroupsRequest>) -> Reply<DeleteGroupsResponse> {
@@ -21,4 +23,22 @@ pub fn handle(call: Call<DeleteGroupsRequest>) -> Reply<DeleteGroupsResponse> {
         }
         DeleteGroupsResponse { results, ..Default::default() }
     })
+}
+
+impl Guarded for DeleteGroupsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DeleteGroupsResponse> {
+        let refused =
+            take_refused(&mut self.groups_names, |group| access.check(DELETE_GROUP, group));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(group_id, error_code)| DeletableGroupResult {
+            group_id,
+            error_code,
+            ..Default::default()
+        };
+        Checked::partly(move |response: &mut DeleteGroupsResponse| {
+            response.results.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -12,17 +12,19 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::common::partition_lookup;
-use crate::base::{ErrorCode, Millis, Offset, with_causes};
+use crate::base::{ErrorCode, Millis, Offset, millis, with_causes};
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::parked_fetches::{Waiter, WakeOn};
 use crate::broker::partition::Partition;
 use crate::broker::reply::Reply;
 use crate::broker::retention::DeletionReport;
+use crate::broker::table::DELETE_RECORDS;
 use crate::log::ReadError;
 use crate::wire::delete_records::{
     DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsRequest,
-    DeleteRecordsResponse, DeleteRecordsTopicResult,
+    DeleteRecordsResponse, DeleteRecordsTopic, DeleteRecordsTopicResult,
 };
 
 const HIGH_WATERMARK: i64 = -1;
@@ -35,7 +37,7 @@ struct Deleted {
 
 pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> {
     let Call { node, request, .. } = call;
-    let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
+    let timeout = millis(request.timeout_ms);
     let deadline = Instant::now() + timeout;
     Reply::later(async move {
         let on_leader = node.clone();
@@ -133,14 +135,14 @@ async fn wait_for_followers(
             (results[*at].low_watermark, results[*at].error_code) = (low_watermark, code.to_wire());
             code == ErrorCode::RequestTimedOut
         });
-        if waiting.is_empty() || Instant::now() >= deadline || node.stopping.is_cancelled() {
+        if waiting.is_empty() || Instant::now() >= deadline || node.tasks.is_stopping() {
             return;
         }
         tokio::select! {
             indexes = waiter.woken() => woken = indexes,
             Ok(()) = metadata.changed() => {}
             () = tokio::time::sleep_until(deadline) => {}
-            () = node.stopping.cancelled() => {}
+            () = node.tasks.stopping() => {}
         }
     }
 }
@@ -191,4 +193,28 @@ fn delete(
     partition.wake();
     report.add(&partition.id, &deletion);
     Ok((start, before))
+}
+
+impl Guarded for DeleteRecordsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DeleteRecordsResponse> {
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(DELETE_RECORDS, &topic.name));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (DeleteRecordsTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| DeleteRecordsPartitionResult {
+                    partition_index: partition.partition_index,
+                    low_watermark: -1,
+                    error_code,
+                    ..Default::default()
+                });
+            let partitions = partitions.collect();
+            DeleteRecordsTopicResult { name: topic.name, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut DeleteRecordsResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

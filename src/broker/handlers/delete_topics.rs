@@ -6,12 +6,17 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::common::api_error::{ApiError, duplicates, error_fields};
+use super::common::api_error::{ApiError, error_fields};
 use super::common::mutation_quota::MutationQuota;
+use crate::auth::CLUSTER_NAME;
 use crate::base::{ErrorCode, TopicId};
+use crate::broker::authorization::{
+    Access, Checked, Guarded, Pass, keep_first, repeated, take_refused, unless_repeated,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use crate::meta::{Command, Image, Refused, Topic};
 use crate::wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,
@@ -32,16 +37,16 @@ pub fn handle(call: Call<DeleteTopicsRequest>) -> Reply<DeleteTopicsResponse> {
     Reply::later(async move {
         let mut wanted = take_topics(&mut request);
         let key = |topic: &DeleteTopicState| (topic.name.clone(), topic.topic_id);
-        let (repeated, mut seen) = (duplicates(wanted.iter().map(key)), HashSet::new());
+        let (twice, mut seen) = (repeated(wanted.iter().map(key)), HashSet::new());
         wanted.retain(|topic| seen.insert(key(topic)));
         let image = node.image();
         let find = |topic: &DeleteTopicState| match node.config.delete_topics {
-            true if repeated.contains(&key(topic)) => Err(named_twice()),
+            true if twice.contains(&key(topic)) => Err(named_twice()),
             true => find(&image, topic),
             false => Err(disabled(version)),
         };
         let found: Vec<_> = wanted.iter().map(find).collect();
-        let duplicates = duplicates(found.iter().flatten().map(|topic| topic.id));
+        let duplicates = repeated(found.iter().flatten().map(|topic| topic.id));
         let checked: Vec<Result<Arc<Topic>, ApiError>> = found
             .into_iter()
             .map(|topic| match topic {
@@ -116,5 +121,50 @@ fn result(
         error_code,
         error_message,
         ..Default::default()
+    }
+}
+
+impl Guarded for DeleteTopicsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DeleteTopicsResponse> {
+        if !access.node.config.delete_topics || access.permits(DELETE_ANY_TOPIC, CLUSTER_NAME) {
+            return Checked::Allowed;
+        }
+        let mut topics = take_topics(self);
+        let key = |topic: &DeleteTopicState| (topic.name.clone(), topic.topic_id);
+        let repeated = repeated(topics.iter().map(key));
+        let mut refused = take_refused(&mut topics, |topic| {
+            let checked = check_deletion(access, topic);
+            checked.map_err(|code| unless_repeated(repeated.contains(&key(topic)), code))
+        });
+        keep_first(&mut refused, key);
+        self.topics = topics;
+        let refusal = |(topic, error_code): (DeleteTopicState, i16)| {
+            let name = access.topic_name(topic.topic_id);
+            let name = name.filter(|name| access.permits(SEE_DELETED_TOPIC, name));
+            DeletableTopicResult {
+                name: topic.name.or(name.map(Into::into)),
+                topic_id: topic.topic_id,
+                error_code,
+                ..Default::default()
+            }
+        };
+        let refused: Vec<DeletableTopicResult> = refused.into_iter().map(refusal).collect();
+        Checked::partly(move |response: &mut DeleteTopicsResponse| {
+            response.responses.extend(refused);
+        })
+    }
+}
+
+/// Only a client that may describe a topic learns that it does not exist.
+fn check_deletion(access: &Access, topic: &DeleteTopicState) -> Result<Pass, ErrorCode> {
+    match (topic.name.as_deref(), topic.topic_id.is_zero()) {
+        (Some(_), false) | (None, true) => Err(ErrorCode::InvalidRequest),
+        (None, false) => access.check_topic(DELETE_TOPIC, true, "", topic.topic_id),
+        (Some(name), true)
+            if access.image.topic(name).is_none() && access.permits(SEE_DELETED_TOPIC, name) =>
+        {
+            Err(ErrorCode::UnknownTopicOrPartition)
+        }
+        (Some(name), true) => access.check(DELETE_TOPIC, name),
     }
 }

@@ -1,19 +1,30 @@
 //! DescribeCluster (key 60), v0 to v2. The brokers and the controller's id. Asking a broker for
 //! controllers (endpoint type 2) is error 115. v2: fenced brokers on request.
 
-use super::metadata::CLUSTER_OPERATIONS;
+use std::collections::BTreeMap;
+
+use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, CLUSTER_OPERATIONS, Checked, Guarded};
+use crate::broker::controller::Controller;
 use crate::broker::dispatch::Call;
 use crate::broker::endpoints::endpoint;
 use crate::broker::reply::Reply;
+use crate::broker::table::{FIND_CONTROLLERS, SEE_CONTROLLERS};
+use crate::meta::records::nodes::ControllerEndpoint;
+use crate::quorum::CONTROLLERS;
+use crate::raft::Endpoints;
 use crate::wire::describe_cluster::{
     DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse,
 };
+use crate::wire::{Fields as _, UnknownTags};
 
 const BROKERS: i8 = 1;
-const CONTROLLERS: i8 = 2;
 
 pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterResponse> {
+    if call.origin.is_for_controller {
+        return describe_controllers(call);
+    }
     let Call { node, origin, request, .. } = call;
     if request.endpoint_type != BROKERS {
         let (code, message) = match request.endpoint_type {
@@ -52,4 +63,77 @@ pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterRespon
         cluster_authorized_operations: if operations { CLUSTER_OPERATIONS } else { i32::MIN },
         ..Default::default()
     })
+}
+
+/// The cluster's id and its controllers (KIP-919).
+fn describe_controllers(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterResponse> {
+    let Call { node, request, .. } = call;
+    Reply::later(async move {
+        let Some(controller) =
+            node.controller.as_ref().filter(|_| request.endpoint_type == CONTROLLERS)
+        else {
+            return DescribeClusterResponse {
+                error_code: ErrorCode::MismatchedEndpointType.to_wire(),
+                error_message: Some(
+                    "ask a broker for brokers: controllers list controllers".into(),
+                ),
+                ..Default::default()
+            };
+        };
+        let quorum = controller.store.describe().await.unwrap_or_default();
+        // Registered controllers need not be voters.
+        let endpoint =
+            |at: &ControllerEndpoint| (at.name.to_string(), at.host.to_string(), at.port);
+        let image = node.image();
+        let registered = image
+            .controllers()
+            .map(|it| (it.controller_id, it.end_points.iter().map(endpoint).collect()));
+        let all: BTreeMap<i32, Endpoints> = registered.chain(quorum.nodes).collect();
+        let nodes = all.into_iter().filter_map(|node| address(controller, &node));
+        DescribeClusterResponse {
+            endpoint_type: CONTROLLERS,
+            cluster_id: controller.cluster_id.as_str().into(),
+            controller_id: quorum.leader,
+            brokers: nodes.collect(),
+            error_message: None,
+            unknown_tags: UnknownTags::klog_flag(quorum.is_empty),
+            ..Default::default()
+        }
+    })
+}
+
+/// The address of a controller on the listener of this one.
+fn address(
+    controller: &Controller,
+    (broker_id, endpoints): &(i32, Endpoints),
+) -> Option<DescribeClusterBroker> {
+    let listener = &*controller.endpoint.name;
+    let (_, host, port) = endpoints.iter().find(|(name, ..)| name == listener)?;
+    let (host, port) = (host.as_str().into(), i32::from(*port));
+    Some(DescribeClusterBroker {
+        broker_id: *broker_id,
+        host,
+        port,
+        rack: None,
+        ..Default::default()
+    })
+}
+
+impl Guarded for DescribeClusterRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeClusterResponse> {
+        // Nodes ask for the controllers before they join.
+        let may_ask = || {
+            access.permits(FIND_CONTROLLERS, CLUSTER_NAME) || access.allows_cluster(SEE_CONTROLLERS)
+        };
+        if access.for_controller && !may_ask() {
+            return Checked::Refused(DescribeClusterResponse::failed(SEE_CONTROLLERS.error()));
+        }
+        if !self.include_cluster_authorized_operations {
+            return Checked::Allowed;
+        }
+        let access = access.clone();
+        Checked::partly(move |response: &mut DescribeClusterResponse| {
+            response.cluster_authorized_operations = access.cluster_operations();
+        })
+    }
 }

@@ -12,11 +12,10 @@ use super::common::config_entries::{
 };
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
-use crate::broker::dynamic_config::GROUP;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
 use crate::config::Kind;
-use crate::meta::ConfigResource;
+use crate::meta::{ConfigResource, GROUP_RESOURCE as GROUP};
 use crate::wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,
     DescribeConfigsResponse, DescribeConfigsResult, DescribeConfigsSynonym,

@@ -4,8 +4,11 @@
 use super::common::tokens::{check_client, principal};
 use crate::auth::{Principal, token_hmac};
 use crate::base::{ErrorCode, Secret};
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
+use crate::broker::handlers::create_delegation_token::{owner, response};
 use crate::broker::reply::Reply;
+use crate::broker::table::{DESCRIBE_OWNER, DESCRIBE_TOKEN};
 use crate::meta::records::security::DelegationTokenRecord;
 use crate::wire::SecretBytes;
 use crate::wire::describe_delegation_token::{
@@ -77,4 +80,20 @@ fn describe(
         described.token_requester_principal_name = requester.name;
     }
     described
+}
+
+impl Guarded for DescribeDelegationTokenRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeDelegationTokenResponse> {
+        let access = access.clone();
+        Checked::partly(move |response: &mut DescribeDelegationTokenResponse| {
+            let (image, client) = (access.image.clone(), access.principal.to_string());
+            let may_see = |token: &DescribedDelegationToken| {
+                let owner = format!("{}:{}", token.principal_type, token.principal_name);
+                image.token(&token.token_id).is_some_and(|token| concerns(token, &client))
+                    || access.permits(DESCRIBE_TOKEN, &token.token_id)
+                    || access.permits(DESCRIBE_OWNER, &owner)
+            };
+            response.tokens.retain(may_see);
+        })
+    }
 }

@@ -3,17 +3,18 @@
 
 use bytestring::ByteString;
 
+use crate::auth::ResourceType;
 use crate::base::ErrorCode;
+use crate::broker::authorization::{
+    Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::groups::GroupDescription as Description;
 use crate::broker::reply::Reply;
+use crate::broker::table::DESCRIBE_GROUP;
 use crate::wire::describe_groups::{
     DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup, DescribedGroupMember,
 };
-
-/// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS: all operations, which are allowed without
-/// an authorizer.
-pub const GROUP_OPERATIONS: i32 = 0b1101_0100_1000;
 
 pub fn handle(call: Call<DescribeGroupsRequest>) -> Reply<DescribeGroupsResponse> {
     let Call { node, version, request, .. } = call;
@@ -80,5 +81,25 @@ fn dead(version: i16, group_id: ByteString, message: String) -> DescribedGroup {
         error_code: ErrorCode::GroupIdNotFound.to_wire(),
         error_message: Some(message.into()),
         ..dead
+    }
+}
+
+impl Guarded for DescribeGroupsRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.groups)
+    }
+
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeGroupsResponse> {
+        let refused = take_refused(&mut self.groups, |group| access.check(DESCRIBE_GROUP, group));
+        let (access, with_operations) = (access.clone(), self.include_authorized_operations);
+        let refusal =
+            |(group_id, error_code)| DescribedGroup { group_id, error_code, ..Default::default() };
+        Checked::partly(move |response: &mut DescribeGroupsResponse| {
+            for group in response.groups.iter_mut().filter(|_| with_operations) {
+                group.authorized_operations =
+                    access.operations(ResourceType::Group, &group.group_id);
+            }
+            response.groups.extend(refused.into_iter().map(refusal));
+        })
     }
 }

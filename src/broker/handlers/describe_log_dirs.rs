@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::base::ErrorCode;
-use crate::broker::dir_moves::FutureLog;
 use crate::broker::dispatch::Call;
+use crate::broker::future_log::FutureLog;
 use crate::broker::node::Node;
 use crate::broker::partition::Partition;
 use crate::broker::reply::Reply;
 use crate::log::LogDir;
+use crate::wire::Fields as _;
 use crate::wire::describe_log_dirs::{
     DescribableLogDirTopic, DescribeLogDirsPartition, DescribeLogDirsRequest,
     DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
@@ -25,10 +26,7 @@ pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsRespon
             tokio::task::spawn_blocking(move || describe(&node, request.topics.as_deref()));
         match describe.await {
             Ok(results) => DescribeLogDirsResponse { results, ..Default::default() },
-            Err(_) => DescribeLogDirsResponse {
-                error_code: ErrorCode::UnknownServerError.to_wire(),
-                ..Default::default()
-            },
+            Err(_) => DescribeLogDirsResponse::failed(ErrorCode::UnknownServerError),
         }
     })
 }

@@ -3,12 +3,14 @@
 
 use super::common::partition_lookup;
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::partition::Partition;
 use crate::broker::reply::Reply;
+use crate::broker::table::DESCRIBE_PRODUCERS;
 use crate::wire::describe_producers::{
     DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState,
-    TopicResponse,
+    TopicRequest, TopicResponse,
 };
 
 pub fn handle(call: Call<DescribeProducersRequest>) -> Reply<DescribeProducersResponse> {
@@ -45,4 +47,33 @@ fn describe(partition_index: i32, partition: &Partition) -> PartitionResponse {
     };
     let active_producers = log.producers().map(state).collect();
     PartitionResponse { partition_index, active_producers, ..Default::default() }
+}
+
+impl Guarded for DescribeProducersRequest {
+    fn repetitions(&self) -> usize {
+        let topics = self.topics.iter();
+        count_repetitions(
+            topics.flat_map(|it| it.partition_indexes.iter().map(|at| (&it.name, at))),
+        )
+    }
+
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeProducersResponse> {
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(DESCRIBE_PRODUCERS, &topic.name));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (TopicRequest, i16)| {
+            let partitions = topic.partition_indexes.iter().map(|index| PartitionResponse {
+                partition_index: *index,
+                error_code,
+                ..Default::default()
+            });
+            let partitions = partitions.collect();
+            TopicResponse { name: topic.name, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut DescribeProducersResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -5,15 +5,18 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
-use super::metadata::{TOPIC_OPERATIONS, offline_replicas};
+use super::metadata::offline_replicas;
+use crate::auth::ResourceType;
 use crate::base::{ErrorCode, TopicName};
+use crate::broker::authorization::{Access, Checked, Guarded, TOPIC_OPERATIONS, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::DESCRIBE_TOPIC;
 use crate::meta::{Image, Topic};
 use crate::wire::describe_topic_partitions::{
     Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
-    DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
+    DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic, TopicRequest,
 };
 
 /// Kafka's `max.request.partition.size.limit`.
@@ -106,5 +109,43 @@ fn describe(
         partitions: partitions.collect(),
         topic_authorized_operations: TOPIC_OPERATIONS,
         ..Default::default()
+    }
+}
+
+impl Guarded for DescribeTopicPartitionsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeTopicPartitionsResponse> {
+        let mut refused = Vec::new();
+        if self.topics.is_empty() {
+            let seen = access.image.topics().map(|topic| topic.name.as_str());
+            let seen = seen.filter(|name| access.permits(DESCRIBE_TOPIC, name));
+            let request = |name: &str| TopicRequest { name: name.into(), ..Default::default() };
+            self.topics = seen.map(request).collect();
+        } else {
+            refused =
+                take_refused(&mut self.topics, |topic| access.check(DESCRIBE_TOPIC, &topic.name));
+        }
+        let refusal =
+            |(topic, error_code): (TopicRequest, i16)| DescribeTopicPartitionsResponseTopic {
+                error_code,
+                name: Some(topic.name),
+                ..Default::default()
+            };
+        // To the handler, no topics would mean all.
+        if self.topics.is_empty() {
+            let topics = refused.into_iter().map(refusal).collect();
+            return Checked::Refused(DescribeTopicPartitionsResponse {
+                topics,
+                ..Default::default()
+            });
+        }
+        let access = access.clone();
+        Checked::partly(move |response: &mut DescribeTopicPartitionsResponse| {
+            for topic in &mut response.topics {
+                let operations = access
+                    .operations(ResourceType::Topic, topic.name.as_deref().unwrap_or_default());
+                topic.topic_authorized_operations = operations;
+            }
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
     }
 }

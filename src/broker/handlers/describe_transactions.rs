@@ -3,8 +3,10 @@
 use bytestring::ByteString;
 
 use crate::base::{ErrorCode, TopicName, group_by_topic};
+use crate::broker::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::{DESCRIBE_TRANSACTION, DESCRIBE_TRANSACTION_TOPIC};
 use crate::txn::Transaction;
 use crate::wire::describe_transactions::{
     DescribeTransactionsRequest, DescribeTransactionsResponse, TopicData, TransactionState,
@@ -54,4 +56,29 @@ fn topics(known: &Transaction) -> Vec<TopicData> {
         ..Default::default()
     };
     group_by_topic(partitions).into_iter().map(data).collect()
+}
+
+impl Guarded for DescribeTransactionsRequest {
+    fn repetitions(&self) -> usize {
+        count_repetitions(&self.transactional_ids)
+    }
+
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeTransactionsResponse> {
+        let refused =
+            take_refused(&mut self.transactional_ids, |id| access.check(DESCRIBE_TRANSACTION, id));
+        let access = access.clone();
+        let refusal = |(transactional_id, error_code)| TransactionState {
+            transactional_id,
+            error_code,
+            ..Default::default()
+        };
+        Checked::partly(move |response: &mut DescribeTransactionsResponse| {
+            for transaction in &mut response.transaction_states {
+                transaction
+                    .topics
+                    .retain(|topic| access.permits(DESCRIBE_TRANSACTION_TOPIC, &topic.topic));
+            }
+            response.transaction_states.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -3,9 +3,9 @@
 
 use bytestring::ByteString;
 
-use super::common::api_error::duplicates;
 use crate::auth::SaslMechanism;
 use crate::base::ErrorCode;
+use crate::broker::authorization::repeated;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
 use crate::meta::Image;
@@ -20,7 +20,7 @@ pub fn handle(
     let image = call.node.image();
     let wanted: Vec<ByteString> =
         call.request.users.into_iter().flatten().map(|user| user.name).collect();
-    let repeated = duplicates(wanted.iter().cloned());
+    let repeated = repeated(wanted.iter().cloned());
     let mut names = if wanted.is_empty() {
         image.scram_records().map(|record| record.name.clone()).collect()
     } else {

@@ -2,10 +2,15 @@
 //! partitions without a leader (type 1). Null partitions mean all.
 
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::ELECT_LEADERS;
 use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
-use crate::wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
+use crate::wire::Fields as _;
+use crate::wire::elect_leaders::{
+    ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult,
+};
 
 pub fn handle(call: Call<ElectLeadersRequest>) -> Reply<ElectLeadersResponse> {
     let Call { node, request, .. } = call;
@@ -16,6 +21,32 @@ pub fn handle(call: Call<ElectLeadersRequest>) -> Reply<ElectLeadersResponse> {
             Ok(_) => ErrorCode::UnknownServerError,
             Err(error) => error.code(),
         };
-        ElectLeadersResponse { error_code: code.to_wire(), ..Default::default() }
+        ElectLeadersResponse::failed(code)
     })
+}
+
+impl Guarded for ElectLeadersRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<ElectLeadersResponse> {
+        if access.allows_cluster(ELECT_LEADERS) {
+            return Checked::Allowed;
+        }
+        let error_code = ELECT_LEADERS.error().to_wire();
+        let topics = self.topic_partitions.iter().flatten().map(|topic| {
+            let partitions = topic.partitions.iter().map(|partition_id| PartitionResult {
+                partition_id: *partition_id,
+                error_code,
+                ..Default::default()
+            });
+            ReplicaElectionResult {
+                topic: topic.topic.clone(),
+                partition_result: partitions.collect(),
+                ..Default::default()
+            }
+        });
+        Checked::Refused(ElectLeadersResponse {
+            replica_election_results: topics.collect(),
+            error_code: if access.version >= 1 { error_code } else { 0 },
+            ..Default::default()
+        })
+    }
 }

@@ -2,9 +2,12 @@
 //! transaction has its own epoch, and the response holds the next one (KIP-890).
 
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::END_TRANSACTION;
 use crate::txn::{EndRequest, ProducerIdAndEpoch, TxnVersion};
+use crate::wire::Fields as _;
 use crate::wire::end_txn::{EndTxnRequest, EndTxnResponse};
 
 pub fn handle(call: Call<EndTxnRequest>) -> Reply<EndTxnResponse> {
@@ -33,5 +36,15 @@ pub fn handle(call: Call<EndTxnRequest>) -> Reply<EndTxnResponse> {
 }
 
 fn failed(code: ErrorCode) -> EndTxnResponse {
-    EndTxnResponse { error_code: code.to_wire(), ..Default::default() }
+    EndTxnResponse::failed(code)
+}
+
+impl Guarded for EndTxnRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<EndTxnResponse> {
+        if access.allows(END_TRANSACTION, &self.transactional_id) {
+            return Checked::Allowed;
+        }
+        let error_code = END_TRANSACTION.error().to_wire();
+        Checked::Refused(EndTxnResponse { error_code, ..Default::default() })
+    }
 }

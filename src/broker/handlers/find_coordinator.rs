@@ -8,11 +8,13 @@ use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::coordinator_topic::CoordinatorTopic;
 use crate::broker::dispatch::Call;
 use crate::broker::endpoints::endpoint;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{FIND_GROUP, FIND_TRANSACTION};
 use crate::meta::Image;
 use crate::net::ListenerName;
 use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse};
@@ -60,10 +62,10 @@ async fn create_topic(node: &Arc<Node>, key_type: i8) -> Result<CoordinatorTopic
             return Err(ApiError::new(ErrorCode::InvalidRequest, message));
         }
     };
-    match topic.create(node).await.map_err(ApiError::from) {
+    match node.create_coordinator_topic(topic).await.map_err(ApiError::from) {
         // Too few brokers are running. Clients retry only this code.
         Err(error) if error.code == ErrorCode::InvalidReplicationFactor => {
-            if node.log_limiter.allow().is_some() {
+            if node.server.log_limiter.allow().is_some() {
                 let key = match topic {
                     CoordinatorTopic::Offsets => "offsets.topic.replication.factor",
                     CoordinatorTopic::Transactions => "transaction.state.log.replication.factor",
@@ -105,4 +107,41 @@ fn coordinator(key: ByteString, found: &CoordinatorAddress) -> Coordinator {
         Err(_) => (-1, ByteString::new(), -1),
     };
     Coordinator { key, node_id, host, port, error_code, error_message, ..Default::default() }
+}
+
+impl Guarded for FindCoordinatorRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<FindCoordinatorResponse> {
+        let right = match self.key_type {
+            GROUP => FIND_GROUP,
+            TRANSACTION => FIND_TRANSACTION,
+            // The handler refuses other types.
+            _ => return Checked::Allowed,
+        };
+        let error_code = right.error().to_wire();
+        if access.version < 4 {
+            return match access.allows(right, &self.key) {
+                true => Checked::Allowed,
+                false => Checked::Refused(FindCoordinatorResponse {
+                    error_code,
+                    node_id: -1,
+                    port: -1,
+                    ..Default::default()
+                }),
+            };
+        }
+        let refused = take_refused(&mut self.coordinator_keys, |key| access.check(right, key));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(key, error_code)| Coordinator {
+            key,
+            node_id: -1,
+            port: -1,
+            error_code,
+            ..Default::default()
+        };
+        Checked::partly(move |response: &mut FindCoordinatorResponse| {
+            response.coordinators.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -4,6 +4,7 @@
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::wire::Fields as _;
 use crate::wire::heartbeat::{HeartbeatRequest, HeartbeatResponse};
 
 pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
@@ -19,5 +20,5 @@ pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
 }
 
 fn respond(code: ErrorCode) -> HeartbeatResponse {
-    HeartbeatResponse { error_code: code.to_wire(), ..Default::default() }
+    HeartbeatResponse::failed(code)
 }

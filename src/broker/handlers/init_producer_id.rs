@@ -6,8 +6,10 @@
 //! - v4: PRODUCER_FENCED
 
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::{INIT_IDEMPOTENT, INIT_TRANSACTION, INIT_TWO_PHASES, PRODUCE};
 use crate::txn::ProducerIdAndEpoch;
 use crate::wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
 
@@ -23,7 +25,7 @@ pub fn handle(call: Call<InitProducerIdRequest>) -> Reply<InitProducerIdResponse
         if !wait.is_zero() {
             tokio::select! {
                 () = tokio::time::sleep(wait) => {}
-                () = node.stopping.cancelled() => return failed(ErrorCode::CoordinatorNotAvailable),
+                () = node.tasks.stopping() => return failed(ErrorCode::CoordinatorNotAvailable),
             }
         }
         let timeout_ms = request.transaction_timeout_ms;
@@ -49,4 +51,22 @@ pub fn handle(call: Call<InitProducerIdRequest>) -> Reply<InitProducerIdResponse
 
 fn failed(code: ErrorCode) -> InitProducerIdResponse {
     InitProducerIdResponse { error_code: code.to_wire(), producer_epoch: -1, ..Default::default() }
+}
+
+impl Guarded for InitProducerIdRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<InitProducerIdResponse> {
+        let refused = match &self.transactional_id {
+            Some(id) if !access.allows(INIT_TRANSACTION, id) => INIT_TRANSACTION,
+            Some(id) if self.enable2_pc && !access.allows(INIT_TWO_PHASES, id) => INIT_TWO_PHASES,
+            None if !access.permits_any(PRODUCE) && !access.allows_cluster(INIT_IDEMPOTENT) => {
+                INIT_IDEMPOTENT
+            }
+            _ => return Checked::Allowed,
+        };
+        Checked::Refused(InitProducerIdResponse {
+            error_code: refused.error().to_wire(),
+            producer_epoch: -1,
+            ..Default::default()
+        })
+    }
 }

@@ -5,6 +5,7 @@ use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
 use crate::group::LeavingMember;
+use crate::wire::Fields as _;
 use crate::wire::leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberResponse};
 
 pub fn handle(call: Call<LeaveGroupRequest>) -> Reply<LeaveGroupResponse> {
@@ -43,5 +44,5 @@ pub fn handle(call: Call<LeaveGroupRequest>) -> Reply<LeaveGroupResponse> {
 }
 
 fn failed(code: ErrorCode) -> LeaveGroupResponse {
-    LeaveGroupResponse { error_code: code.to_wire(), ..Default::default() }
+    LeaveGroupResponse::failed(code)
 }

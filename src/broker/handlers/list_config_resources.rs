@@ -4,8 +4,8 @@
 use super::common::config_entries::{BROKER, BROKER_LOGGER, TOPIC};
 use crate::base::ErrorCode;
 use crate::broker::dispatch::Call;
-use crate::broker::dynamic_config::GROUP;
 use crate::broker::reply::Reply;
+use crate::meta::GROUP_RESOURCE as GROUP;
 use crate::wire::list_config_resources::{
     ConfigResource, ListConfigResourcesRequest, ListConfigResourcesResponse,
 };

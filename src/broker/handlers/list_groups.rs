@@ -1,9 +1,13 @@
 //! ListGroups (key 16), v0 to v5. The groups of this coordinator. COORDINATOR_LOAD_IN_PROGRESS until
 //! they are loaded. v4: states (KIP-518); v5: types (KIP-848).
 
+use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::{LIST_ALL_GROUPS, LIST_GROUP};
+use crate::wire::Fields as _;
 use crate::wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
 
 pub fn handle(call: Call<ListGroupsRequest>) -> Reply<ListGroupsResponse> {
@@ -30,5 +34,17 @@ pub fn handle(call: Call<ListGroupsRequest>) -> Reply<ListGroupsResponse> {
 }
 
 fn failed(code: ErrorCode) -> ListGroupsResponse {
-    ListGroupsResponse { error_code: code.to_wire(), ..Default::default() }
+    ListGroupsResponse::failed(code)
+}
+
+impl Guarded for ListGroupsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<ListGroupsResponse> {
+        if access.permits(LIST_ALL_GROUPS, CLUSTER_NAME) {
+            return Checked::Allowed;
+        }
+        let access = access.clone();
+        Checked::partly(move |response: &mut ListGroupsResponse| {
+            response.groups.retain(|group| access.permits(LIST_GROUP, &group.group_id));
+        })
+    }
 }

@@ -6,20 +6,20 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use super::common::partition_lookup;
 use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset};
+use crate::broker::authorization::{Access, Checked, Guarded, repeated, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::partition::Partition;
 use crate::broker::reply::Reply;
+use crate::broker::table::LIST_OFFSETS;
 use crate::log::{Log, ReadError};
 use crate::replica::Replica;
 use crate::wire::list_offsets::{
     ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
-    ListOffsetsTopicResponse,
+    ListOffsetsTopic, ListOffsetsTopicResponse,
 };
-
-use super::common::api_error::duplicates;
-use super::common::partition_lookup;
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
@@ -101,7 +101,7 @@ fn look_up(node: &Node, version: i16, request: ListOffsetsRequest) -> ListOffset
         topic.partitions.iter().map(|partition| (topic.name.clone(), partition.partition_index))
     });
     let duplicates =
-        if places.clone().nth(1).is_some() { duplicates(places) } else { HashSet::new() };
+        if places.clone().nth(1).is_some() { repeated(places) } else { HashSet::new() };
     let asked = request.topics.into_iter().filter(|topic| !topic.partitions.is_empty());
     let topics = asked.map(|mut topic| {
         if !duplicates.is_empty() {
@@ -197,5 +197,28 @@ fn offset(
         }
         Some(_) => end.map(|_| (-1, -1, None)),
         None => Ok((-1, -1, None)),
+    }
+}
+
+impl Guarded for ListOffsetsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<ListOffsetsResponse> {
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(LIST_OFFSETS, &topic.name));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (ListOffsetsTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| ListOffsetsPartitionResponse {
+                    partition_index: partition.partition_index,
+                    error_code,
+                    ..Default::default()
+                });
+            let partitions = partitions.collect();
+            ListOffsetsTopicResponse { name: topic.name, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut ListOffsetsResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
     }
 }

@@ -5,10 +5,13 @@ use bytestring::ByteString;
 use regex::RegexBuilder;
 
 use crate::base::ErrorCode;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::LIST_TRANSACTION;
 use crate::broker::txns::{ListedTransaction, TransactionFilter};
 use crate::txn::TxnState;
+use crate::wire::Fields as _;
 use crate::wire::list_transactions::{
     ListTransactionsRequest, ListTransactionsResponse, TransactionState,
 };
@@ -57,5 +60,15 @@ fn state((transactional_id, known): ListedTransaction) -> TransactionState {
 }
 
 fn failed(code: ErrorCode) -> ListTransactionsResponse {
-    ListTransactionsResponse { error_code: code.to_wire(), ..Default::default() }
+    ListTransactionsResponse::failed(code)
+}
+
+impl Guarded for ListTransactionsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<ListTransactionsResponse> {
+        let access = access.clone();
+        Checked::partly(move |response: &mut ListTransactionsResponse| {
+            let is_seen = |id: &str| access.permits(LIST_TRANSACTION, id);
+            response.transaction_states.retain(|one| is_seen(&one.transactional_id));
+        })
+    }
 }

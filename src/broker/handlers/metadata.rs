@@ -12,27 +12,25 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::common::mutation_quota::MutationQuota;
+use crate::auth::{CLUSTER_NAME, ResourceType};
 use crate::base::{ErrorCode, TopicName, with_causes};
+use crate::broker::authorization::{
+    Access, CLUSTER_OPERATIONS, Checked, Guarded, Pass, TOPIC_OPERATIONS, take_refused,
+};
 use crate::broker::dispatch::Call;
 use crate::broker::endpoints::endpoint;
 use crate::broker::node::Node;
 use crate::broker::partitions::Slot;
 use crate::broker::reply::Reply;
-use crate::meta::is_replica_offline;
+use crate::broker::table::{AUTO_CREATE, AUTO_CREATE_ANY, SEE_TOPIC};
 use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{Image, Topic};
+use crate::meta::{Image, Topic, is_replica_offline};
 use crate::net::ListenerName;
 use crate::quorum::SubmitError;
 use crate::wire::metadata::{
     MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker,
     MetadataResponsePartition, MetadataResponseTopic,
 };
-
-/// READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS: all operations, which
-/// are allowed without an authorizer.
-pub const TOPIC_OPERATIONS: i32 = 0b1101_1111_1000;
-/// CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE.
-pub const CLUSTER_OPERATIONS: i32 = 0b1_1111_1010_0000;
 
 /// The most topics that one request creates.
 const MAX_CREATED: usize = 1000;
@@ -81,7 +79,7 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
                     node.apply_metadata().await;
                 }
                 Err(error) => {
-                    if let Some(suppressed) = node.log_limiter.allow() {
+                    if let Some(suppressed) = node.server.log_limiter.allow() {
                         let error = with_causes(&error);
                         tracing::warn!(topic = &*name, %error, suppressed, "cannot create a topic automatically");
                     }
@@ -273,6 +271,81 @@ pub fn offline_replicas(node: &Node, topic: &Topic) -> impl Fn(&PartitionRecord)
             false => is_replica_offline(&image, partition, *id),
         };
         partition.replicas.iter().copied().filter(is_offline).collect()
+    }
+}
+
+/// The value of `authorized_operations` that says nothing.
+const UNSET: i32 = i32::MIN;
+
+impl Guarded for MetadataRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<MetadataResponse> {
+        if let Some(response) = refuse_malformed(access.version, self) {
+            return Checked::Refused(response);
+        }
+        let is_for_all = match &self.topics {
+            None => true,
+            Some(topics) => access.version == 0 && topics.is_empty(),
+        };
+        let by_client = access.version < 4 || self.allow_auto_topic_creation;
+        let may_create = by_client && access.node.config.auto_create_topics;
+        let refused = match &mut self.topics {
+            Some(topics) if !is_for_all => {
+                take_refused(topics, |topic| check_topic(access, topic, may_create))
+            }
+            _ => Vec::new(),
+        };
+        // In version 0, no topics would mean all.
+        let is_refused =
+            access.version == 0 && !is_for_all && self.topics.as_ref().is_some_and(Vec::is_empty);
+        let (access, of_topics) = (access.clone(), self.include_topic_authorized_operations);
+        Checked::partly(move |response: &mut MetadataResponse| {
+            if is_refused {
+                response.topics.clear();
+            }
+            if is_for_all {
+                let is_seen =
+                    |topic: &MetadataResponseTopic| access.permits(SEE_TOPIC, name(&topic.name));
+                response.topics.retain(is_seen);
+            }
+            if of_topics {
+                for topic in &mut response.topics {
+                    let operations = access.operations(ResourceType::Topic, name(&topic.name));
+                    topic.topic_authorized_operations = operations;
+                }
+            }
+            if response.cluster_authorized_operations != UNSET {
+                response.cluster_authorized_operations = access.cluster_operations();
+            }
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
+}
+
+fn name(name: &Option<ByteString>) -> &str {
+    name.as_deref().unwrap_or_default()
+}
+
+/// The name of an entry with an id does not count.
+fn check_topic(
+    access: &Access,
+    topic: &MetadataRequestTopic,
+    may_create: bool,
+) -> Result<Pass, ErrorCode> {
+    let (by_id, name) = (!topic.topic_id.is_zero(), name(&topic.name));
+    let pass = access.check_topic(SEE_TOPIC, by_id, name, topic.topic_id)?;
+    let would_create = may_create && !by_id && access.image.topic(name).is_none();
+    match would_create && !access.permits(AUTO_CREATE_ANY, CLUSTER_NAME) {
+        true => access.check(AUTO_CREATE, name),
+        false => Ok(pass),
+    }
+}
+
+fn refusal((topic, error_code): (MetadataRequestTopic, i16)) -> MetadataResponseTopic {
+    MetadataResponseTopic {
+        error_code,
+        name: topic.name.filter(|_| topic.topic_id.is_zero()),
+        topic_id: topic.topic_id,
+        ..Default::default()
     }
 }
 

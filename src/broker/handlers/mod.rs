@@ -1,17 +1,23 @@
 //! One module per API. Each starts with its contract: the API's key, the served versions, and what
-//! each version adds.
+//! each version adds. Its guard stands beside its handler.
 
 pub mod add_offsets_to_txn;
 pub mod add_partitions_to_txn;
+pub mod allocate_producer_ids;
 pub mod alter_client_quotas;
 pub mod alter_configs;
+pub mod alter_partition;
 pub mod alter_partition_reassignments;
 pub mod alter_replica_log_dirs;
 pub mod alter_user_scram_credentials;
 pub mod api_versions;
-pub(super) mod common;
+pub mod assign_replicas_to_dirs;
+pub mod broker_heartbeat;
+pub mod broker_registration;
+pub mod common;
 pub mod consumer_group_describe;
 pub mod consumer_group_heartbeat;
+pub mod controller_registration;
 pub mod create_acls;
 pub mod create_delegation_token;
 pub mod create_partitions;
@@ -34,6 +40,7 @@ pub mod describe_transactions;
 pub mod describe_user_scram_credentials;
 pub mod elect_leaders;
 pub mod end_txn;
+pub mod envelope;
 pub mod expire_delegation_token;
 pub mod fetch;
 pub mod find_coordinator;
@@ -53,11 +60,13 @@ pub mod offset_delete;
 pub mod offset_fetch;
 pub mod offset_for_leader_epoch;
 pub mod produce;
+pub mod quorum_api;
 pub mod renew_delegation_token;
 pub mod sasl_authenticate;
 pub mod sasl_handshake;
 pub mod sync_group;
 pub mod txn_offset_commit;
+pub mod unregister_broker;
 pub mod unregister_controller;
 pub mod update_features;
 pub mod write_txn_markers;

@@ -11,11 +11,13 @@
 use bytestring::ByteString;
 
 use crate::base::{ErrorCode, TopicId, TopicPartition};
-use crate::broker::coordinator_context::until_durable;
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::groups::{OffsetCommit, copy_text, existing_partition};
+use crate::broker::leadership::until_durable;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{COMMIT_IN_GROUP, COMMIT_OFFSET};
 use crate::group::{CommittedOffset, Committer};
 use crate::meta::Image;
 use crate::wire::offset_commit::{
@@ -143,4 +145,38 @@ fn respond(outcomes: Outcomes) -> OffsetCommitResponse {
         OffsetCommitResponseTopic { name, topic_id, partitions, ..Default::default() }
     });
     OffsetCommitResponse { topics: topics.collect(), ..Default::default() }
+}
+
+impl Guarded for OffsetCommitRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<OffsetCommitResponse> {
+        let refusal = |(topic, error_code): (OffsetCommitRequestTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| OffsetCommitResponsePartition {
+                    partition_index: partition.partition_index,
+                    error_code,
+                    ..Default::default()
+                });
+            OffsetCommitResponseTopic {
+                partitions: partitions.collect(),
+                name: topic.name,
+                topic_id: topic.topic_id,
+                ..Default::default()
+            }
+        };
+        if !access.allows(COMMIT_IN_GROUP, &self.group_id) {
+            let topics = std::mem::take(&mut self.topics).into_iter();
+            let topics =
+                topics.map(|topic| refusal((topic, COMMIT_IN_GROUP.error().to_wire()))).collect();
+            return Checked::Refused(OffsetCommitResponse { topics, ..Default::default() });
+        }
+        let refused = take_refused(&mut self.topics, |topic| {
+            access.check_topic(COMMIT_OFFSET, access.version >= 10, &topic.name, topic.topic_id)
+        });
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        Checked::partly(move |response: &mut OffsetCommitResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

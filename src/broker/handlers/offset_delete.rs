@@ -2,10 +2,13 @@
 //! members read are kept (error 86). An unknown partition is error 3.
 
 use crate::base::{ErrorCode, TopicPartition};
-use crate::broker::coordinator_context::until_durable;
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::groups::existing_partition;
+use crate::broker::leadership::until_durable;
 use crate::broker::reply::Reply;
+use crate::broker::table::{DELETE_IN_GROUP, DELETE_OFFSET};
+use crate::wire::Fields as _;
 use crate::wire::offset_delete::{
     OffsetDeleteRequest, OffsetDeleteRequestTopic, OffsetDeleteResponse,
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
@@ -32,7 +35,7 @@ pub fn handle(call: Call<OffsetDeleteRequest>) -> Reply<OffsetDeleteResponse> {
 }
 
 fn failed(code: ErrorCode) -> OffsetDeleteResponse {
-    OffsetDeleteResponse { error_code: code.to_wire(), ..Default::default() }
+    OffsetDeleteResponse::failed(code)
 }
 
 fn respond(topics: &[OffsetDeleteRequestTopic], codes: Vec<ErrorCode>) -> OffsetDeleteResponse {
@@ -47,4 +50,31 @@ fn respond(topics: &[OffsetDeleteRequestTopic], codes: Vec<ErrorCode>) -> Offset
         OffsetDeleteResponseTopic { name: topic.name.clone(), partitions, ..Default::default() }
     });
     OffsetDeleteResponse { topics: topics.collect(), ..Default::default() }
+}
+
+impl Guarded for OffsetDeleteRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<OffsetDeleteResponse> {
+        if !access.allows(DELETE_IN_GROUP, &self.group_id) {
+            let error_code = DELETE_IN_GROUP.error().to_wire();
+            return Checked::Refused(OffsetDeleteResponse { error_code, ..Default::default() });
+        }
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(DELETE_OFFSET, &topic.name));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (OffsetDeleteRequestTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
+                    partition_index: partition.partition_index,
+                    error_code,
+                    ..Default::default()
+                });
+            let partitions = partitions.collect();
+            OffsetDeleteResponseTopic { name: topic.name, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut OffsetDeleteResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -2,12 +2,15 @@
 //! one (KIP-101, KIP-279); -1 if there is none.
 
 use super::common::partition_lookup;
+use crate::auth::CLUSTER_NAME;
 use crate::base::{ErrorCode, LeaderEpoch};
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::reply::Reply;
+use crate::broker::table::{FIND_EPOCH, FIND_EPOCH_AS_REPLICA};
 use crate::wire::offset_for_leader_epoch::{
     EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
-    OffsetForLeaderPartition, OffsetForLeaderTopicResult,
+    OffsetForLeaderPartition, OffsetForLeaderTopic, OffsetForLeaderTopicResult,
 };
 
 pub fn handle(call: Call<OffsetForLeaderEpochRequest>) -> Reply<OffsetForLeaderEpochResponse> {
@@ -46,5 +49,31 @@ fn respond(
         },
         Ok(None) => EpochEndOffset { partition, ..Default::default() },
         Err(code) => EpochEndOffset { partition, error_code: code.to_wire(), ..Default::default() },
+    }
+}
+
+impl Guarded for OffsetForLeaderEpochRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<OffsetForLeaderEpochResponse> {
+        // Kafka's brokers ask with the right of a replica, and clients without it.
+        if access.permits(FIND_EPOCH_AS_REPLICA, CLUSTER_NAME) {
+            return Checked::Allowed;
+        }
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(FIND_EPOCH, &topic.topic));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (OffsetForLeaderTopic, i16)| {
+            let partitions = topic.partitions.iter().map(|partition| EpochEndOffset {
+                partition: partition.partition,
+                error_code,
+                ..Default::default()
+            });
+            let partitions = partitions.collect();
+            OffsetForLeaderTopicResult { topic: topic.topic, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut OffsetForLeaderEpochResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
     }
 }

@@ -2,8 +2,9 @@
 //! SASL, and on a connection that has logged in. `broker/authentication` answers the others.
 
 use crate::base::ErrorCode;
-use crate::broker::dispatch::{Call, Origin};
+use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
+use crate::broker::origin::Origin;
 use crate::broker::reply::Reply;
 use crate::wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 
@@ -15,11 +16,11 @@ pub fn handle(call: Call<SaslHandshakeRequest>) -> Reply<SaslHandshakeResponse> 
 
 /// The response has no room for a message, and clients print an empty list of mechanisms.
 fn log_listeners(node: &Node, origin: &Origin) {
-    let with_sasl: Vec<&str> = node.sasl.iter().map(|(name, _)| &**name).collect();
+    let with_sasl: Vec<&str> = node.server.sasl.iter().map(|(name, _)| &**name).collect();
     if with_sasl.iter().any(|name| origin.listener.is(name)) {
         return;
     }
-    let Some(suppressed) = node.log_limiter.allow() else { return };
+    let Some(suppressed) = node.server.log_limiter.allow() else { return };
     let others = match &*with_sasl {
         [] => "none".to_owned(),
         names => names.join(", "),

@@ -10,11 +10,15 @@ use std::cell::Cell;
 
 use super::offset_commit::find_partition;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::authorization::{Access, Checked, Guarded, take_refused};
 use crate::broker::dispatch::Call;
 use crate::broker::groups::{OffsetCommit, OffsetsTransaction, copy_text};
+use crate::broker::leadership::{Durable, until_durable};
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{
+    COMMIT_GROUP_IN_TRANSACTION, COMMIT_IN_TRANSACTION, COMMIT_OFFSET_IN_TRANSACTION,
+};
 use crate::broker::txns::{Admission, InTransaction, PendingAdmission};
 use crate::group::{CommittedOffset, Committer};
 use crate::log::VerificationGuard;
@@ -178,4 +182,45 @@ fn respond(topics: &[TxnOffsetCommitRequestTopic], codes: Codes) -> TxnOffsetCom
         TxnOffsetCommitResponseTopic { name, topic_id, partitions, ..Default::default() }
     });
     TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
+}
+
+impl Guarded for TxnOffsetCommitRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<TxnOffsetCommitResponse> {
+        let refusal = |(topic, error_code): (TxnOffsetCommitRequestTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| TxnOffsetCommitResponsePartition {
+                    partition_index: partition.partition_index,
+                    error_code,
+                    ..Default::default()
+                });
+            TxnOffsetCommitResponseTopic {
+                partitions: partitions.collect(),
+                name: topic.name,
+                topic_id: topic.topic_id,
+                ..Default::default()
+            }
+        };
+        let whole = if !access.allows(COMMIT_IN_TRANSACTION, &self.transactional_id) {
+            Some(COMMIT_IN_TRANSACTION)
+        } else if !access.allows(COMMIT_GROUP_IN_TRANSACTION, &self.group_id) {
+            Some(COMMIT_GROUP_IN_TRANSACTION)
+        } else {
+            None
+        };
+        if let Some(right) = whole {
+            let topics = std::mem::take(&mut self.topics).into_iter();
+            let topics = topics.map(|topic| refusal((topic, right.error().to_wire()))).collect();
+            return Checked::Refused(TxnOffsetCommitResponse { topics, ..Default::default() });
+        }
+        let refused = take_refused(&mut self.topics, |topic| {
+            let by_id = access.version >= 6;
+            access.check_topic(COMMIT_OFFSET_IN_TRANSACTION, by_id, &topic.name, topic.topic_id)
+        });
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        Checked::partly(move |response: &mut TxnOffsetCommitResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
 }

@@ -4,8 +4,9 @@
 
 use bytestring::ByteString;
 
-use super::common::api_error::{ApiError, duplicates, error_fields};
+use super::common::api_error::{ApiError, error_fields};
 use crate::base::ErrorCode;
+use crate::broker::authorization::repeated;
 use crate::broker::dispatch::Call;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
@@ -39,8 +40,7 @@ async fn update(
     version: i16,
     request: &UpdateFeaturesRequest,
 ) -> Result<(), ApiError> {
-    let duplicates =
-        duplicates(request.feature_updates.iter().map(|update| update.feature.clone()));
+    let duplicates = repeated(request.feature_updates.iter().map(|update| update.feature.clone()));
     if let Some(name) = duplicates.iter().next() {
         let message = format!("the request names feature '{name}' twice");
         return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));

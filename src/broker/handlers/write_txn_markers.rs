@@ -1,11 +1,14 @@
 //! WriteTxnMarkers (key 27), v1 to v2. Ends transactions in single partitions, for coordinators and
 //! for tools that abort hanging transactions (KIP-664). v2: the transaction version (KIP-1228).
 
+use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::dispatch::Call;
+use crate::broker::leadership::Durable;
 use crate::broker::node::Node;
 use crate::broker::reply::Reply;
+use crate::broker::table::{ABORT_TRANSACTION, WRITE_MARKERS};
 use crate::broker::txns::Marker;
 use crate::broker::unacknowledged::Unacknowledged;
 use crate::wire::write_txn_markers::{
@@ -92,6 +95,35 @@ fn error_for_coordinator(code: ErrorCode) -> ErrorCode {
         | ErrorCode::CoordinatorNotAvailable
         | ErrorCode::NotCoordinator => ErrorCode::NotLeaderOrFollower,
         code => code,
+    }
+}
+
+impl Guarded for WriteTxnMarkersRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<WriteTxnMarkersResponse> {
+        if access.permits(ABORT_TRANSACTION, CLUSTER_NAME) || access.allows_cluster(WRITE_MARKERS) {
+            return Checked::Allowed;
+        }
+        let topic = |topic: &WritableTxnMarkerTopic| {
+            let partitions =
+                topic.partition_indexes.iter().map(|index| WritableTxnMarkerPartitionResult {
+                    partition_index: *index,
+                    error_code: WRITE_MARKERS.error().to_wire(),
+                    ..Default::default()
+                });
+            let partitions = partitions.collect();
+            WritableTxnMarkerTopicResult {
+                name: topic.name.clone(),
+                partitions,
+                ..Default::default()
+            }
+        };
+        let markers = self.markers.iter().map(|marker| WritableTxnMarkerResult {
+            producer_id: marker.producer_id,
+            topics: marker.topics.iter().map(topic).collect(),
+            ..Default::default()
+        });
+        let markers = markers.collect();
+        Checked::Refused(WriteTxnMarkersResponse { markers, ..Default::default() })
     }
 }
 

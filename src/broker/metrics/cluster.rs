@@ -4,6 +4,7 @@ use std::fmt::Result;
 
 use super::writer::MetricsWriter;
 use crate::broker::node::Node;
+use crate::config::Topology;
 
 /// Totals of the partitions that this broker leads.
 #[derive(Default)]
@@ -32,7 +33,7 @@ fn led(node: &Node) -> Led {
 }
 
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    if node.cluster.is_none() && node.controller.is_none() {
+    if node.config.topology() == Topology::Standalone {
         return Ok(());
     }
     let (image, status) = (node.image(), node.store.status());

@@ -26,6 +26,8 @@ use prometheus_client::encoding::{DescriptorEncoder, prometheus_text, text};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+pub use token::{TokenError, check as check_token};
+
 use super::listener_tls::{METRICS, SecuredListener};
 use super::node::Node;
 use super::start_error::StartError;
@@ -38,7 +40,6 @@ use crate::os::Os;
 use health::Phase;
 use row_limit::RowLimit;
 use token::RequiredToken;
-pub use token::{TokenError, check as check_token};
 use writer::MetricsWriter;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";

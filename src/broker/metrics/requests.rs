@@ -4,9 +4,9 @@ use std::fmt::Result;
 
 use super::writer::MetricsWriter;
 use crate::base::{Counter, Histogram};
-use crate::broker::dispatch::SERVED;
 use crate::broker::node::Node;
 use crate::broker::request_stats::{ApiStats, CloseReason};
+use crate::broker::served::Served;
 use crate::quota::QuotaKey;
 
 /// The totals of one API.
@@ -21,8 +21,7 @@ struct ApiTotals {
 
 /// Writes the metrics. An API without requests has no rows.
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    let totals: Vec<ApiTotals> = SERVED
-        .iter()
+    let totals: Vec<ApiTotals> = Served::by_brokers()
         .map(|served| totals(node, served.api.name, served.api.key))
         .filter(|api| api.durations.count() > 0 || api.parked > 0)
         .collect();
@@ -43,7 +42,7 @@ pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
         totals.iter().map(|api| (label(api), api.response_bytes)),
     )?;
     let errors = totals.iter().flat_map(|api| {
-        let counts = node.request_stats.errors(api.key);
+        let counts = node.server.request_stats.errors(api.key);
         counts.map(|(code, count)| ([("api", api.name), ("error", code.name())], count))
     });
     writer.counters(
@@ -62,7 +61,7 @@ pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
 }
 
 fn totals(node: &Node, name: &'static str, key: i16) -> ApiTotals {
-    let shards = || node.request_stats.api(key);
+    let shards = || node.server.request_stats.api(key);
     let mut durations = Histogram::default();
     shards().for_each(|api| api.durations.add_to(&mut durations));
     let bytes = |of: fn(&ApiStats) -> &Counter| shards().map(|api| of(api).get()).sum();
@@ -78,7 +77,7 @@ fn totals(node: &Node, name: &'static str, key: i16) -> ApiTotals {
 }
 
 fn write_limits(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    let heavy = node.heavy_pool.load();
+    let heavy = node.server.heavy_pool.load();
     writer.gauge(
         "klog_offloaded_requests_running",
         "Heavy requests that are served on threads of their own",
@@ -99,8 +98,8 @@ fn write_limits(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
         "Deprecated: use klog_offloaded_requests_waiting",
         heavy.waiting,
     )?;
-    if let Some(max) = node.request_memory.limit_bytes() {
-        let held = max.saturating_sub(node.request_memory.free_bytes());
+    if let Some(max) = node.server.request_memory.limit_bytes() {
+        let held = max.saturating_sub(node.server.request_memory.free_bytes());
         writer.gauge(
             "klog_queued_request_bytes",
             "Bytes of queued.max.request.bytes that large requests hold",
@@ -116,7 +115,8 @@ fn write_limits(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
 }
 
 fn write_quotas(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    let pauses = || QuotaKey::ALL.map(|key| ([("quota", key.name())], node.quotas.pauses(key)));
+    let pauses =
+        || QuotaKey::ALL.map(|key| ([("quota", key.name())], node.server.quotas.pauses(key)));
     writer.counters(
         "klog_quota_pauses",
         "Pauses of clients that exceeded a quota",
@@ -130,7 +130,7 @@ fn write_quotas(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
 }
 
 fn write_connections(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    let connections = node.connection_limits.counts();
+    let connections = node.server.connection_limits.counts();
     writer.gauge("klog_connections", "Open connections of Kafka clients", connections.open)?;
     writer.gauge("klog_connections_max", "The limit for open connections", connections.max)?;
     writer.counter("klog_connections_opened", "Accepted connections", connections.accepted)?;
@@ -139,7 +139,7 @@ fn write_connections(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
         "Connections rejected at the limit for all clients or for one client address",
         connections.rejected,
     )?;
-    let rows = node.secured_listeners.iter().map(|listener| {
+    let rows = node.server.secured_listeners.iter().map(|listener| {
         let days = listener.tls.certificate().days_left(node.now());
         ([("listener", listener.name.clone())], days)
     });
@@ -148,7 +148,7 @@ fn write_connections(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
         "Days until the certificate of a listener with TLS expires",
         rows,
     )?;
-    let closed = |reason, label| ([("reason", label)], node.request_stats.closed(reason));
+    let closed = |reason, label| ([("reason", label)], node.server.request_stats.closed(reason));
     let rows = CloseReason::ALL.into_iter().map(|(reason, label)| closed(reason, label));
     writer.counters(
         "klog_connections_closed",

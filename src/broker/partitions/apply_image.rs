@@ -15,6 +15,7 @@ use crate::config::TopicConfig;
 use crate::log::{OpenError, RecoveryReport};
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
+use crate::os::steady_ms;
 use crate::replica::{Assignment, Transition};
 
 /// The most topics named in one log line.
@@ -158,7 +159,7 @@ impl Partitions {
         records: &[PartitionRecord],
         before: &[PartitionRecord],
     ) -> Vec<RoleChange> {
-        let now_ms = self.replication.now_ms();
+        let now_ms = steady_ms();
         let mut changes = Vec::new();
         for (at, (slot, record)) in slots.iter().zip(records).enumerate() {
             let Slot::Online(partition) = slot else { continue };
@@ -186,7 +187,7 @@ impl Partitions {
         let _no_other_change = self.applied.lock();
         let elected = partition.replica().compared(epoch).filter(|_| !partition.is_deleted());
         // Taking the directory offline has logged an error.
-        if elected.is_some_and(|it| partition.assign(&it, self.replication.now_ms()).is_ok()) {
+        if elected.is_some_and(|it| partition.assign(&it, steady_ms()).is_ok()) {
             self.replication.advance(partition, &mut partition.replica());
         }
     }

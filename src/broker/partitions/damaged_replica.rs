@@ -10,6 +10,7 @@ use crate::base::{PartitionIndex, TopicId, TopicPartition, with_causes};
 use crate::broker::partition::Partition;
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{ReplicaDir, Topic};
+use crate::os::steady_ms;
 
 /// If all disks are full, the leadership moves no more often than this.
 const HAND_OVER_PAUSE_MS: i64 = 10_000;
@@ -46,7 +47,7 @@ impl Partitions {
     /// and returns as any follower does.
     pub(super) fn hand_over(&self, partition: &Partition) {
         let has_others = partition.replica().leader().is_some_and(|leader| leader.isr().len() > 1);
-        let now = self.replication.now_ms();
+        let now = steady_ms();
         let is_due = |last: i64| (now.saturating_sub(last) > HAND_OVER_PAUSE_MS).then_some(now);
         if has_others && partition.handed_over_ms.fetch_update(Relaxed, Relaxed, is_due).is_ok() {
             tracing::warn!(partition = %partition.id, "the disk is full: another replica will lead");
@@ -61,7 +62,7 @@ impl Partitions {
         record.directories.get(own).copied()
     }
 
-    /// Whether the replica can begin anew: its log is damaged, and it can't be elected before it has
+    /// Whether the replica can be rebuilt from the leader: its log is damaged, and it can't be elected before it has
     /// all records again.
     pub(super) fn may_begin_anew(&self, topic: &Topic, at: usize) -> bool {
         let is_damaged = || self.damaged.lock().contains_key(&(topic.id, at));

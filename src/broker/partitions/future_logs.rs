@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use super::{Partitions, Slot};
 use crate::base::{ErrorCode, TopicId, TopicPartition, with_causes};
-use crate::broker::dir_moves::FutureLog;
+use crate::broker::future_log::FutureLog;
 use crate::broker::partition::Partition;
 use crate::log::{FutureFolder, LogDir, StorageError};
 use crate::meta::{Image, ReplicaDir};
@@ -261,7 +261,7 @@ impl Partitions {
         let (dir, folder) = found.remove(at);
         match self.dirs[dir].adopt_future(&folder.name, partition) {
             Ok(_) => {
-                tracing::info!(%partition, folder = %self.dirs[dir].folder().display(), "finished to move a partition to another log directory");
+                tracing::info!(%partition, folder = %self.dirs[dir].folder().display(), "finished moving the partition to another log directory");
                 Some(dir)
             }
             Err(error) => {

@@ -23,8 +23,9 @@ use parking_lot::{Mutex, RwLock};
 pub use self::append::Appended;
 pub use self::apply_image::RoleChange;
 pub use self::high_watermarks::HighWatermarks;
-use self::recovery_totals::RecoveryTotals;
 pub use self::replication::{ControllerRequests, Replication, WantedIsr};
+
+use self::recovery_totals::RecoveryTotals;
 use super::damaged_segment::DamagedSegments;
 use super::partition::Partition;
 use crate::base::{TopicId, TopicName, TopicPartition};

@@ -11,6 +11,7 @@ use super::Partitions;
 use crate::base::ErrorCode;
 use crate::broker::partition::Partition;
 use crate::meta::{Image, ReplicaDir};
+use crate::os::steady_ms;
 use crate::replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};
 
 /// A change of in-sync replicas to ask the controller for.
@@ -33,7 +34,6 @@ pub struct ControllerRequests {
 pub struct Replication {
     /// This broker's id.
     pub broker: i32,
-    started: Instant,
     /// `replica.lag.time.max.ms`
     max_lag_ms: i64,
     /// The brokers that may be in sync, each with its broker epoch.
@@ -46,9 +46,8 @@ impl Replication {
     pub fn new(broker: i32, max_lag_ms: i64) -> (Replication, ControllerRequests) {
         let (wanted_isr, isr) = mpsc::unbounded_channel();
         let (chosen_dirs, dirs) = mpsc::unbounded_channel();
-        let (started, eligible) = (Instant::now(), ArcSwap::default());
-        let replication =
-            Replication { broker, started, max_lag_ms, eligible, wanted_isr, chosen_dirs };
+        let eligible = ArcSwap::default();
+        let replication = Replication { broker, max_lag_ms, eligible, wanted_isr, chosen_dirs };
         (replication, ControllerRequests { isr, dirs })
     }
 
@@ -56,11 +55,6 @@ impl Replication {
     pub fn report_dir(&self, chosen: ReplicaDir) {
         // Fails only while the broker stops.
         let _ = self.chosen_dirs.send(chosen);
-    }
-
-    /// A steady clock, in ms.
-    pub fn now_ms(&self) -> i64 {
-        i64::try_from(self.started.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
 
     /// Takes the brokers of a new image.
@@ -72,7 +66,7 @@ impl Replication {
 
     fn limits(&self, replica: &Replica) -> ReplicationLimits {
         let min_isr = replica.log.config().min_insync_replicas;
-        ReplicationLimits { now_ms: self.now_ms(), max_lag_ms: self.max_lag_ms, min_isr }
+        ReplicationLimits { now_ms: steady_ms(), max_lag_ms: self.max_lag_ms, min_isr }
     }
 
     /// Raises the high watermark of a partition that this broker leads, if its followers allow it.

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use super::{ClientQuotas, SWEEP_AT, millis};
+use super::{ClientQuotas, SWEEP_AT};
+use crate::base::millis;
 use crate::config::BrokerConfig;
 use crate::net::ListenerName;
+use crate::os::steady_ms;
 use crate::quota::{QuotaKey, SampledRate, Windows};
 
 /// The decision about a new connection.
@@ -70,7 +72,7 @@ impl ConnectionRates {
 
     /// Counts a new connection.
     pub fn admit(&self, listener: &ListenerName, address: IpAddr) -> Admission {
-        self.admit_at(listener, address, self.quotas.now_ms())
+        self.admit_at(listener, address, steady_ms())
     }
 
     fn admit_at(&self, listener: &ListenerName, address: IpAddr, now_ms: i64) -> Admission {

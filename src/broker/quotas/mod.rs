@@ -23,11 +23,11 @@ use tokio::sync::watch;
 pub use self::connections::{Admission, ConnectionRates};
 pub use self::request::RequestQuota;
 pub use self::throttle::{Throttle, time_polls};
-use super::dynamic_config::apply_connection_limits;
-use super::node::Node;
+
 use crate::base::Counter;
 use crate::config::BrokerConfig;
 use crate::meta::Image;
+use crate::os::steady_ms;
 use crate::quota::{QuotaKey, QuotaLimits, SampledRate, TokenBucket, Windows};
 
 /// With this many clients, those that have used nothing lately are forgotten.
@@ -46,7 +46,6 @@ pub struct ClientQuotas {
     used: Mutex<UsedByClients>,
     windows: Windows,
     mutation_windows: Windows,
-    started: Instant,
     pauses: [Pauses; QuotaKey::ALL.len()],
 }
 
@@ -95,7 +94,6 @@ impl ClientQuotas {
                 quotas.controller_windows,
                 quotas.controller_window_seconds,
             ),
-            started: Instant::now(),
             pauses: Default::default(),
         })
     }
@@ -129,14 +127,10 @@ impl ClientQuotas {
         self.limits.load().of_address(address)
     }
 
-    fn now_ms(&self) -> i64 {
-        i64::try_from(self.started.elapsed().as_millis()).unwrap_or(i64::MAX)
-    }
-
     fn used_by(&self, sharing: Sharing) -> Arc<Mutex<Used>> {
         let mut used = self.used.lock();
         if used.by_client.len() >= used.sweep_at {
-            let now_ms = self.now_ms();
+            let now_ms = steady_ms();
             used.by_client.retain(|(key, ..), used| {
                 Arc::strong_count(used) > 1 || !self.is_unused(*key, &mut used.lock(), now_ms)
             });
@@ -151,25 +145,6 @@ impl ClientQuotas {
             _ => used.rate.is_unused(now_ms, self.windows),
         }
     }
-}
-
-/// Applies changes of the quotas from now on, and of the limits for connections.
-pub fn follow(node: &Arc<Node>) {
-    let (node, mut changes) = (node.clone(), node.store.changes());
-    tokio::spawn(async move {
-        loop {
-            node.quotas.refresh(|| node.image());
-            apply_connection_limits(&node);
-            tokio::select! {
-                () = node.stopping.cancelled() => return,
-                changed = changes.changed() => if changed.is_err() { return },
-            }
-        }
-    });
-}
-
-fn millis(ms: i64) -> Duration {
-    Duration::from_millis(ms.max(0).unsigned_abs())
 }
 
 /// The metadata with one quota, for tests.

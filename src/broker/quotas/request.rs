@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use super::{ClientQuotas, Throttle, Used};
 use crate::auth::Principal;
 use crate::broker::reply::Reply;
+use crate::os::steady_ms;
 use crate::quota::{QuotaKey, Windows};
 use crate::wire::add_partitions_to_txn::AddPartitionsToTxnRequest;
 use crate::wire::produce::ProduceRequest;
@@ -65,7 +66,7 @@ impl ClientLimits {
     pub(super) fn count_work(&self, quotas: &ClientQuotas, took: Duration) {
         if let Some((_, used)) = self.limit(QuotaKey::RequestPercentage) {
             let percent = took.as_secs_f64() * 100.0;
-            used.lock().rate.record(percent, quotas.now_ms(), quotas.windows);
+            used.lock().rate.record(percent, steady_ms(), quotas.windows);
         }
     }
 }
@@ -121,7 +122,7 @@ impl RequestQuota {
     /// Counts the bytes of a Produce request.
     fn count_produced(&self, bytes: usize) {
         let key = QuotaKey::ProducerByteRate;
-        let (now_ms, windows) = (self.quotas.now_ms(), self.quotas.windows);
+        let (now_ms, windows) = (steady_ms(), self.quotas.windows);
         if let Some((limit, used)) = self.client.limit(key) {
             let pause_ms = {
                 let rate = &mut used.lock().rate;
@@ -146,7 +147,7 @@ impl RequestQuota {
     /// less than the limit, and a single batch may be too large forever.
     pub fn may_fetch(&self, bytes: usize) -> bool {
         let key = QuotaKey::ConsumerByteRate;
-        let (now_ms, windows) = (self.quotas.now_ms(), self.quotas.windows);
+        let (now_ms, windows) = (steady_ms(), self.quotas.windows);
         if self.work_pause_ms() > 0 {
             return false;
         }
@@ -169,7 +170,7 @@ impl RequestQuota {
     /// How long the client has to pause before the change, in ms.
     pub fn change_partitions(&self, partitions: usize, is_strict: bool) -> Result<(), i64> {
         let key = QuotaKey::ControllerMutationRate;
-        let (now_ms, windows) = (self.quotas.now_ms(), self.quotas.mutation_windows);
+        let (now_ms, windows) = (steady_ms(), self.quotas.mutation_windows);
         let Some((limit, used)) = self.client.limit(key) else { return Ok(()) };
         let changed = {
             let bucket = &mut used.lock().bucket;
@@ -215,7 +216,7 @@ impl RequestQuota {
 
     /// The pause because of the time that the broker has spent on the client: at most one window.
     fn work_pause_ms(&self) -> i64 {
-        let (now_ms, windows) = (self.quotas.now_ms(), self.quotas.windows);
+        let (now_ms, windows) = (steady_ms(), self.quotas.windows);
         self.client.limit(QuotaKey::RequestPercentage).map_or(0, |(limit, used)| {
             used.lock().rate.pause_ms(limit, now_ms, windows).min(windows.length_ms)
         })

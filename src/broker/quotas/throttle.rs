@@ -9,8 +9,10 @@ use std::time::{Duration, Instant};
 use bytestring::ByteString;
 use parking_lot::Mutex;
 
+use super::ClientQuotas;
 use super::request::ClientLimits;
-use super::{ClientQuotas, millis};
+use crate::base::millis;
+use crate::os::steady_ms;
 
 /// A connection of a broker with quotas.
 #[derive(Debug, Default)]
@@ -27,7 +29,7 @@ impl Throttle {
     /// Serves no request of the connection for this time.
     pub(super) fn pause(&self, quotas: &ClientQuotas, pause_ms: i64) {
         self.version.store(*quotas.changes.borrow(), Ordering::Relaxed);
-        let until_ms = quotas.now_ms().saturating_add(pause_ms);
+        let until_ms = steady_ms().saturating_add(pause_ms);
         self.paused_until_ms.fetch_max(until_ms, Ordering::Relaxed);
     }
 
@@ -35,7 +37,7 @@ impl Throttle {
     pub async fn resumed(&self, quotas: &ClientQuotas) {
         loop {
             let until_ms = self.paused_until_ms.load(Ordering::Relaxed);
-            let left_ms = until_ms.saturating_sub(quotas.now_ms());
+            let left_ms = until_ms.saturating_sub(steady_ms());
             if left_ms <= 0 {
                 return;
             }

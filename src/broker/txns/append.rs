@@ -11,11 +11,11 @@ use tokio::time::{Instant, sleep};
 use super::{InTransaction, TransactionCoordinator};
 use crate::base::{ErrorCode, TopicPartition, group_by_topic};
 use crate::broker::cluster::Peers;
-use crate::broker::coordinator_context::{Durable, until_durable};
 use crate::broker::coordinator_topic::CoordinatorTopic;
-use crate::broker::dynamic_config::verifies_transactions;
+use crate::broker::leadership::{Durable, until_durable};
 use crate::broker::partition::Partition;
 use crate::log::{self, Verification};
+use crate::meta::verifies_transactions;
 use crate::record::Batch;
 use crate::replica::AppendError;
 use crate::txn::TxnVersion;
@@ -26,52 +26,6 @@ use crate::wire::add_partitions_to_txn::{
 /// The defaults of `add.partitions.to.txn.retry.backoff.max.ms` and `….backoff.ms`.
 const RETRY_CONCURRENT_FOR: Duration = Duration::from_millis(100);
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-
-/// The reason why a transaction's batch was not appended.
-#[derive(Debug, thiserror::Error)]
-pub enum Refusal {
-    #[error("the transaction's coordinator answered {}", .0.name())]
-    Coordinator(ErrorCode),
-    #[error(transparent)]
-    Append(#[from] AppendError),
-}
-
-impl Refusal {
-    /// The original code, for the producer.
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Refusal::Coordinator(code) => *code,
-            Refusal::Append(error) => error.code(),
-        }
-    }
-}
-
-/// The code for a client that did not choose the partition: the broken log is the coordinator's.
-impl From<Refusal> for ErrorCode {
-    fn from(refusal: Refusal) -> ErrorCode {
-        match refusal {
-            Refusal::Append(AppendError::Log(
-                log::AppendError::Storage(_) | log::AppendError::Offline { .. },
-            )) => ErrorCode::CoordinatorNotAvailable,
-            Refusal::Append(AppendError::NotLeader) => ErrorCode::NotCoordinator,
-            other => other.code(),
-        }
-    }
-}
-
-/// Returns whether the partition's leader has to ask the transaction's coordinator before it appends
-/// this batch.
-///
-/// # Errors
-/// See [`Refusal`].
-pub fn begin_verification(
-    partition: &Partition,
-    batch: &Batch,
-    bumps_epoch: bool,
-) -> Result<Verification, Refusal> {
-    let verification = partition.log().begin_verification(batch.header(), bumps_epoch);
-    Ok(verification.map_err(AppendError::from)?)
-}
 
 /// The answer of a transaction's coordinator that is not there yet.
 pub type PendingAdmission = Pin<Box<dyn Future<Output = Result<(), ErrorCode>> + Send>>;
@@ -95,8 +49,8 @@ impl TransactionCoordinator {
             (Err(ErrorCode::NotCoordinator), Some(peers)) => {
                 let request = to_request(transaction, partitions);
                 let topic = CoordinatorTopic::Transactions;
-                match topic.leader_for(&self.context.image(), &transaction.id) {
-                    Some(broker) if broker != self.context.config.node_id => {
+                match topic.leader_for(&self.storage.image(), &transaction.id) {
+                    Some(broker) if broker != self.storage.config.node_id => {
                         Admission::Pending(Box::pin(ask(peers.clone(), broker, request)))
                     }
                     _ => Admission::Decided(Err(ErrorCode::CoordinatorNotAvailable)),
@@ -119,7 +73,7 @@ impl TransactionCoordinator {
             return self.add(transaction, partitions);
         }
         let mut durable = None;
-        if verifies_transactions(&self.context.config, &self.context.image()) {
+        if verifies_transactions(&self.storage.config, &self.storage.image()) {
             for partition in partitions {
                 durable = self.verify(transaction, partition)?;
             }

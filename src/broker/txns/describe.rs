@@ -5,7 +5,7 @@ use regex::Regex;
 
 use super::TransactionCoordinator;
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
+use crate::broker::leadership::Durable;
 use crate::txn::Transaction;
 
 /// A transactional id and its state.
@@ -61,7 +61,7 @@ impl TransactionCoordinator {
         if self.partitions.is_loading() {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
-        let now = self.context.now().0;
+        let now = self.storage.now().0;
         let (mut listed, mut durable) = (Vec::<ListedTransaction>::new(), Vec::new());
         for partition in self.partitions.all() {
             let all = partition.all().into_iter();

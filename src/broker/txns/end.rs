@@ -7,7 +7,7 @@ use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
 use crate::base::{ErrorCode, Protection};
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::leadership::{Durable, until_durable};
 use crate::txn::{EndDecision, EndRequest, ProducerIdAndEpoch, Rejection, TxnVersion};
 
 impl TransactionCoordinator {
@@ -67,7 +67,7 @@ impl TransactionCoordinator {
             coordinated.ends_since = Some((request.producer, connected));
         }
         let state = coordinated.state.as_ref().ok_or(ErrorCode::InvalidProducerIdMapping)?;
-        let now = self.context.now().0;
+        let now = self.storage.now().0;
         match state.end(request, now)? {
             // This broker may not know of its successor yet, and the request may mean a transaction
             // that began there. Only the real coordinator can commit a record.

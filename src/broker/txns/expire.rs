@@ -7,20 +7,20 @@ use tokio_util::sync::CancellationToken;
 
 use super::TransactionCoordinator;
 use super::partition::ids_of;
+use crate::base::millis;
 
 /// The interval between attempts to write missing markers.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 impl TransactionCoordinator {
-    /// Ends overdue transactions and writes missing markers until `stopping` is cancelled.
-    pub async fn run(self: Arc<Self>, stopping: CancellationToken) {
-        let period = self.context.config.transaction_abort_interval_ms;
-        let period = Duration::from_millis(u64::try_from(period).unwrap_or(u64::MAX));
+    /// Ends overdue transactions and writes missing markers.
+    pub async fn run(self: Arc<Self>) {
+        let period = self.storage.config.transaction_abort_interval_ms;
+        let period = millis(period);
         let mut timeouts = tokio::time::interval(period);
         let mut retries = tokio::time::interval(RETRY_INTERVAL);
         loop {
             tokio::select! {
-                () = stopping.cancelled() => return,
                 _ = timeouts.tick() => self.abort_overdue().await,
                 _ = retries.tick() => self.finish_unfinished().await,
             }
@@ -29,7 +29,7 @@ impl TransactionCoordinator {
 
     /// Aborts transactions that are open for longer than `transaction.timeout.ms`.
     async fn abort_overdue(self: &Arc<Self>) {
-        let now = self.context.now().0;
+        let now = self.storage.now().0;
         for (partition, id, found) in ids_of(&self.partitions.all()) {
             {
                 let mut coordinated = found.lock();
@@ -55,8 +55,8 @@ impl TransactionCoordinator {
 
     /// Deletes transactional ids that are idle for `transactional.id.expiration.ms`. Blocking.
     pub fn delete_expired_ids(&self) {
-        let now = self.context.now().0;
-        let expiration_ms = self.context.config.transactional_id_expiration_ms;
+        let now = self.storage.now().0;
+        let expiration_ms = self.storage.config.transactional_id_expiration_ms;
         for (partition, id, found) in ids_of(&self.partitions.all()) {
             let mut coordinated = found.lock();
             let is_expired = match &coordinated.state {

@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 use super::markers::Marker;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::base::{ErrorCode, Protection, TopicPartition};
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::leadership::{Durable, until_durable};
 use crate::broker::unacknowledged::Unacknowledged;
 use crate::txn::Transaction;
 
@@ -75,7 +75,7 @@ impl TransactionCoordinator {
         if !all_written || coordinated.state.as_ref() != Some(ending) {
             return Ok(());
         }
-        let completed = ending.complete(self.context.now().0);
+        let completed = ending.complete(self.storage.now().0);
         self.store(partition, id, &mut coordinated, completed)?;
         coordinated.outcome_durable = None;
         partition.unfinished.lock().remove(id);
@@ -121,7 +121,7 @@ impl TransactionCoordinator {
 
     /// Sorts partitions by their leader.
     fn leaders_of(&self, partitions: &BTreeSet<TopicPartition>) -> Leaders {
-        let (image, mut leaders) = (self.context.image(), Leaders::default());
+        let (image, mut leaders) = (self.storage.image(), Leaders::default());
         for at in partitions {
             // A partition that does not exist was deleted with its topic.
             let Some(topic) = image.topic(&at.topic) else { continue };
@@ -129,7 +129,7 @@ impl TransactionCoordinator {
             let record = topic.partitions.iter().find(|record| record.partition_id == index);
             match record.map(|record| record.leader) {
                 None => {}
-                Some(leader) if leader == self.context.config.node_id => {
+                Some(leader) if leader == self.storage.config.node_id => {
                     leaders.here.push(at.clone());
                 }
                 Some(..0) => leaders.missing = true,

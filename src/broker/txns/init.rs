@@ -6,7 +6,7 @@ use bytestring::ByteString;
 
 use super::{TransactionCoordinator, TxnPartition};
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::{Durable, until_durable};
+use crate::broker::leadership::{Durable, until_durable};
 use crate::txn::{InitDecision, InitRequest, ProducerIdAndEpoch, Rejection, Transaction};
 
 impl TransactionCoordinator {
@@ -23,7 +23,7 @@ impl TransactionCoordinator {
         current: Option<ProducerIdAndEpoch>,
     ) -> Result<ProducerIdAndEpoch, ErrorCode> {
         let partition = self.partition(id)?;
-        if !(1..=self.context.config.transaction_max_timeout_ms).contains(&timeout_ms) {
+        if !(1..=self.storage.config.transaction_max_timeout_ms).contains(&timeout_ms) {
             return Err(ErrorCode::InvalidTransactionTimeout);
         }
         let mut request = InitRequest { timeout_ms, current, new_producer_id: None };
@@ -66,7 +66,7 @@ impl TransactionCoordinator {
         if coordinated.deleted {
             return Err(ErrorCode::ConcurrentTransactions.into());
         }
-        let (version, now) = (self.version(), self.context.now().0);
+        let (version, now) = (self.version(), self.storage.now().0);
         let decision = Transaction::init(coordinated.state.as_ref(), request, version, now)?;
         let (InitDecision::Ready(next) | InitDecision::Aborts(next)) = &decision;
         let durable = self.store(partition, id, &mut coordinated, next.clone())?;

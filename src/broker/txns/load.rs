@@ -16,7 +16,9 @@ use crate::base::{ErrorCode, with_causes};
 use crate::broker::coordinator_topic::{CoordinatorTopic, LoadError, read_all};
 use crate::broker::groups::GroupCoordinator;
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::Leadership;
+use crate::broker::led_partitions::PartitionsNow;
+use crate::broker::relocation::is_single_node;
 use crate::txn::Transaction;
 
 impl TransactionCoordinator {
@@ -31,17 +33,18 @@ impl TransactionCoordinator {
         groups: &Arc<GroupCoordinator>,
         groups_loaded: Option<JoinHandle<()>>,
     ) {
-        let now = || self.context.partitions_now(CoordinatorTopic::Transactions);
+        let now = || PartitionsNow::of(&self.storage, CoordinatorTopic::Transactions);
         let to_load = self.partitions.follow(now);
         let (coordinator, won) = (self.clone(), Instant::now());
-        if !self.started.swap(true, Ordering::AcqRel) && self.context.is_single_node() {
+        if !self.started.swap(true, Ordering::AcqRel) && is_single_node(&self.storage) {
             let groups = groups.clone();
-            tokio::spawn(async move {
+            self.storage.tasks.spawn(async move {
                 if let Some(loaded) = groups_loaded {
                     // The panic hook has reported any panic there. Transactions load all the same.
                     let _ = loaded.await;
                 }
-                tokio::task::spawn_blocking(move || coordinator.load_all(&groups, to_load, won));
+                let tasks = coordinator.storage.tasks.clone();
+                tasks.blocking(move || coordinator.load_all(&groups, to_load, won)).await;
             });
             return;
         }
@@ -97,22 +100,7 @@ impl TransactionCoordinator {
     /// the newest one any more.
     fn read(&self, leadership: Leadership, partitioner: IdPartitioner) -> Option<LoadedPartition> {
         let mut loaded = LoadedPartition::new(leadership.clone(), partitioner);
-        let read = read_all(&leadership.partition, |batch| {
-            if !self.partitions.is_current(&leadership) {
-                return Err(LoadError::Superseded);
-            }
-            loaded.apply(batch)
-        });
-        let Err(error) = read else { return Some(loaded) };
-        if self.partitions.loaded(&leadership, Err(ErrorCode::CoordinatorNotAvailable)) {
-            tracing::error!(
-                partition = %leadership.partition.id,
-                error = %with_causes(&error),
-                "cannot load the transactions of this partition; they are unavailable until it is \
-                 repaired"
-            );
-        }
-        None
+        self.partitions.replay(&leadership, |batch| loaded.apply(batch)).then_some(loaded)
     }
 
     fn serve(

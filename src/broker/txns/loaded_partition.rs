@@ -7,7 +7,7 @@ use bytestring::ByteString;
 use crate::base::TopicPartition;
 use crate::broker::coordinator_topic::{DECOMPRESSED_AT_MOST, LoadError};
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::Leadership;
 use crate::broker::relocation::{MisplacedRecords, is_moved};
 use crate::record::{Batch, records};
 use crate::txn::{RecordError, Transaction, TxnVersion, decode};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use crate::base::ErrorCode;
-use crate::broker::coordinator_context::Durable;
 use crate::broker::coordinator_topic::CoordinatorTopic;
 use crate::broker::groups::GroupCoordinator;
+use crate::broker::leadership::Durable;
 use crate::broker::partitions::{Partitions, Slot};
 use crate::log::{self, EndTxn};
 use crate::os::Os;

@@ -28,26 +28,27 @@ use std::sync::atomic::AtomicBool;
 
 use bytestring::ByteString;
 
+pub use append::{Admission, PendingAdmission};
+pub use describe::{ListedTransaction, TransactionFilter};
+pub use markers::{Marker, MarkerWriter};
+
 use super::cluster::Peers;
-use super::coordinator_context::{CoordinatorContext, Durable};
+use super::leadership::Durable;
 use super::led_partitions::LedPartitions;
 use super::producer_ids::ProducerIds;
+use super::storage::Storage;
 use crate::base::{ErrorCode, TopicPartition};
 use crate::meta::TRANSACTION_VERSION_FEATURE;
 use crate::txn::{ProducerIdAndEpoch, TxnVersion};
 use partition::{CoordinatedTxn, SharedTxn, TxnPartition};
 use remote_markers::RemoteMarkers;
 
-pub use append::{Admission, PendingAdmission, Refusal, begin_verification};
-pub use describe::{ListedTransaction, TransactionFilter};
-pub use markers::{Marker, MarkerWriter};
-
 /// Transactional ids have to fit a record's key.
 const ID_AT_MOST: usize = 32_000;
 
 /// Coordinates the transactions of this broker's transactional ids.
 pub struct TransactionCoordinator {
-    context: CoordinatorContext,
+    storage: Arc<Storage>,
     markers: Arc<MarkerWriter>,
     producer_ids: Arc<ProducerIds>,
     /// The other brokers of the cluster, and the markers for them; `None` on a single node.
@@ -77,13 +78,13 @@ pub struct InTransaction {
 
 impl TransactionCoordinator {
     pub fn new(
-        context: CoordinatorContext,
+        storage: Arc<Storage>,
         markers: Arc<MarkerWriter>,
         producer_ids: Arc<ProducerIds>,
         peers: Option<Arc<Peers>>,
     ) -> TransactionCoordinator {
         TransactionCoordinator {
-            context,
+            storage,
             markers,
             producer_ids,
             remote_markers: peers.clone().map(RemoteMarkers::new),
@@ -124,7 +125,7 @@ impl TransactionCoordinator {
             return Ok(found);
         }
         let ids: usize = self.partitions.all().iter().map(|partition| partition.len()).sum();
-        match ids < self.context.config.max_transactional_ids {
+        match ids < self.storage.config.max_transactional_ids {
             true => Ok(partition.create(id)),
             false => Err(ErrorCode::PolicyViolation),
         }
@@ -132,7 +133,7 @@ impl TransactionCoordinator {
 
     /// The cluster's `transaction.version`.
     fn version(&self) -> TxnVersion {
-        let level = self.context.image().features().get(TRANSACTION_VERSION_FEATURE).copied();
+        let level = self.storage.image().features().get(TRANSACTION_VERSION_FEATURE).copied();
         TxnVersion::from_level(level.unwrap_or(0))
     }
 
@@ -151,7 +152,7 @@ impl TransactionCoordinator {
         let found = partition.find(id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
         let mut coordinated = found.lock();
         let state = coordinated.state.as_ref().ok_or(ErrorCode::InvalidProducerIdMapping)?;
-        match state.add(*producer, partitions, *version, self.context.now().0)? {
+        match state.add(*producer, partitions, *version, self.storage.now().0)? {
             None => Ok(partition.leadership.until_committed()),
             Some(next) => self.store(&partition, id, &mut coordinated, next),
         }

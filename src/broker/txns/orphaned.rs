@@ -15,6 +15,7 @@ use super::{TransactionCoordinator, TxnPartition};
 use crate::base::{Millis, Offset, TopicPartition, with_causes};
 use crate::broker::coordinator_topic::{LoadError, read_between};
 use crate::broker::partition::Partition;
+use crate::broker::relocation::is_single_node;
 use crate::txn::{RecordError, TxnState, TxnVersion};
 
 /// A transaction that is open in a partition.
@@ -38,12 +39,12 @@ pub(super) fn end_orphaned(
     loaded: &[Arc<TxnPartition>],
     outcomes: &HashMap<i64, Outcome>,
 ) {
-    if coordinator.context.image().brokers().count() != 1 {
+    if !is_single_node(&coordinator.storage) {
         return;
     }
     raise_epochs(coordinator, loaded);
     let producers = known_producers(loaded);
-    for partition in coordinator.context.partitions.online() {
+    for partition in coordinator.storage.partitions.online() {
         for open in open_transactions(&partition) {
             let producer = producers.get(&open.producer_id);
             if producer.is_some_and(|producer| producer.partitions.contains(&partition.id)) {
@@ -131,7 +132,7 @@ fn has_marker_since(
 /// assigned twice, whatever coordinator's records a power cut took.
 fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition>]) {
     let mut newest: HashMap<i64, i16> = HashMap::new();
-    for partition in coordinator.context.partitions.online() {
+    for partition in coordinator.storage.partitions.online() {
         for (producer_id, producer) in partition.log().producers() {
             let epoch = newest.entry(producer_id).or_default();
             *epoch = producer.epoch.max(*epoch);
@@ -144,7 +145,7 @@ fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition
         if newest <= state.epoch {
             continue;
         }
-        let next = state.recover_at_epoch(newest, coordinator.context.now().0);
+        let next = state.recover_at_epoch(newest, coordinator.storage.now().0);
         tracing::warn!(
             transactional_id = %id,
             producer_id = state.producer_id,

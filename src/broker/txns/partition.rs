@@ -7,8 +7,7 @@ use std::time::Instant;
 use bytestring::ByteString;
 use parking_lot::{Mutex, RwLock};
 
-use crate::broker::coordinator_context::Durable;
-use crate::broker::led_partitions::Leadership;
+use crate::broker::leadership::{Durable, Leadership};
 use crate::txn::{ProducerIdAndEpoch, Transaction};
 
 /// A transactional id, shared by requests and background tasks.

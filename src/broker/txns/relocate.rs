@@ -13,7 +13,7 @@ use crate::base::{ErrorCode, PartitionIndex, TopicPartition, with_causes};
 use crate::broker::coordinator_topic::{CoordinatorTopic, Unwritable};
 use crate::broker::groups::{GroupCoordinator, MisplacedOffsets};
 use crate::broker::id_partitioner::IdPartitioner;
-use crate::broker::relocation::{MoveError, some_of};
+use crate::broker::relocation::{MoveError, append_moved, remove_misplaced, some_of};
 use crate::txn::{Transaction, TxnState, encode};
 
 /// Writes the newest state of each misplaced id to the right partition. An open transaction that
@@ -50,7 +50,8 @@ pub(super) fn relocate(
         }
         let is_moved = |id: &ByteString| loaded.contains_key(&partitioner.partition_for(id));
         loaded.values().try_for_each(|loaded| {
-            coordinator.context.remove_misplaced(
+            remove_misplaced(
+                &coordinator.storage,
                 &loaded.leadership.partition,
                 &loaded.misplaced,
                 is_moved,
@@ -83,10 +84,12 @@ fn write(
 ) -> Result<(), MoveError> {
     let record = encode(id, transaction, coordinator.version());
     let (key, value) = record.map_err(Unwritable::from)?;
-    coordinator
-        .context
-        .append_moved(&loaded.leadership.partition, &[(key, Some(value), transaction.updated_at)])
-        .map(drop)
+    append_moved(
+        &coordinator.storage,
+        &loaded.leadership.partition,
+        &[(key, Some(value), transaction.updated_at)],
+    )
+    .map(drop)
 }
 
 /// Moves the misplaced group offsets of open transactions, and adds the right partitions of
@@ -127,12 +130,12 @@ fn move_offsets(
     let mut coordinated = found.lock();
     let Some(state) = coordinated.state.clone() else { return Ok(()) };
     let producer = state.producer();
-    let topic = coordinator.context.partitions.topic(CoordinatorTopic::Offsets.name());
+    let topic = coordinator.storage.partitions.topic(CoordinatorTopic::Offsets.name());
     let topic = topic.ok_or(ErrorCode::CoordinatorNotAvailable)?.name.clone();
     let right = PartitionIndex::new(offsets.right_partition);
     let right = TopicPartition { topic, partition: right };
     if let Some(next) =
-        state.add(producer, &[right], state.client_version, coordinator.context.now().0)?
+        state.add(producer, &[right], state.client_version, coordinator.storage.now().0)?
     {
         coordinator.store(partition, id, &mut coordinated, next)?;
     }

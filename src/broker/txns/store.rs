@@ -4,8 +4,8 @@ use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
 use crate::base::{ErrorCode, with_causes};
-use crate::broker::coordinator_context::{Durable, append_error_code};
 use crate::broker::coordinator_topic::build;
+use crate::broker::leadership::{Durable, append_error_code};
 use crate::record::BatchOptions;
 use crate::txn::{Transaction, encode, tombstone};
 
@@ -39,7 +39,7 @@ impl TransactionCoordinator {
         id: &ByteString,
         transaction: Option<&Transaction>,
     ) -> Result<Durable, ErrorCode> {
-        let now = self.context.now();
+        let now = self.storage.now();
         let batch = build(BatchOptions::default(), |builder| {
             match transaction {
                 Some(transaction) => {
@@ -64,7 +64,7 @@ impl TransactionCoordinator {
                 return Err(ErrorCode::UnknownServerError);
             }
         };
-        let appended = self.context.append(&partition.leadership, &batch, now, None);
+        let appended = partition.leadership.append(&self.storage, &batch, now, None);
         let (_, durable) = appended.map_err(|error| {
             tracing::debug!(
                 transactional_id = %id,

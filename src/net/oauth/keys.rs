@@ -1,9 +1,9 @@
 use hyper::StatusCode;
 
-use super::http_client::{HttpError, ask};
-use super::{OAuthUrl, tokens::read_file};
+use super::OAuthUrl;
+use super::tokens::read_file;
 use crate::auth::{IssuerKeys, IssuerKeysFault};
-use crate::net::Tls;
+use crate::net::{HttpError, HttpRequest, Tls};
 
 /// The longest file with keys.
 const MAX_BYTES: u64 = 1 << 20;
@@ -31,7 +31,7 @@ pub async fn read_keys(url: &OAuthUrl, tls: &Tls) -> Result<IssuerKeys, KeysErro
             read_file(path, MAX_BYTES).await.map_err(|cause| KeysError::File(cause.to_string()))?
         }
         OAuthUrl::Http(url) => {
-            let answer = ask(url, tls, None).await?;
+            let answer = HttpRequest::default().send(url, tls).await?;
             if answer.status != StatusCode::OK {
                 return Err(KeysError::Status(answer.status));
             }

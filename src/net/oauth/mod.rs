@@ -1,12 +1,10 @@
 //! OAuth 2 over HTTP: tokens for logins with OAUTHBEARER, and the keys that verify them.
 
-mod http_client;
 mod jaas;
 mod keys;
 mod tokens;
 mod url;
 
-pub use http_client::HttpError;
 pub use jaas::tls_of_issuer;
 pub use keys::{KeysError, read_keys};
 pub use tokens::{OAuthSettings, OAuthTokens};

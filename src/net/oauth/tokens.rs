@@ -16,11 +16,10 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::http_client::{Form, HttpError, ask};
 use super::{HttpUrl, OAuthUrl};
 use crate::auth::{SaslCredentials, SaslMechanism, token_lifetime};
 use crate::base::Secret;
-use crate::net::{SecurityError, Tls};
+use crate::net::{HttpError, HttpRequest, SecurityError, Tls};
 
 /// A longer token fits into no message of a login.
 const MAX_TOKEN_BYTES: u64 = 256 << 10;
@@ -188,7 +187,10 @@ impl OAuthTokens {
             fields += &format!("&scope={}", form_encoded(&settings.scope));
         }
         let asked_at = Instant::now();
-        let answer = ask(url, &settings.tls, Some(Form { authorization, fields })).await;
+        let body = Some(("application/x-www-form-urlencoded", fields));
+        let request =
+            HttpRequest { method: hyper::Method::POST, authorization: Some(authorization), body };
+        let answer = request.send(url, &settings.tls).await;
         let answer = answer.map_err(|cause| {
             self.failed(cause.to_string(), !matches!(cause, HttpError::Insecure(_)))
         })?;

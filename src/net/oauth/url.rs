@@ -17,10 +17,10 @@ pub enum OAuthUrl {
 /// An absolute URL with `http` or `https`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpUrl {
-    pub(super) uri: Uri,
+    pub(in crate::net) uri: Uri,
     /// Without the brackets of an IPv6 address.
-    pub(super) host: String,
-    pub(super) port: u16,
+    pub(in crate::net) host: String,
+    pub(in crate::net) port: u16,
 }
 
 impl OAuthUrl {

@@ -1,18 +1,20 @@
 //! Carries out the effects of the state machine, in their order.
 
-use super::member::Member;
-use crate::base::{ErrorCode, with_causes};
-use crate::meta::Image;
-use crate::quorum::observer::Leader;
-use crate::quorum::{StartError, snapshot};
-use crate::raft::{
-    Address, AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,
-};
-use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::member::Member;
+use crate::base::{ErrorCode, host_port, with_causes};
+use crate::meta::Image;
+use crate::os::steady_ms;
+use crate::quorum::{StartError, snapshot};
+use crate::raft::{
+    Address, AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,
+};
 
 /// The pause after fetched records that cannot be written.
 const WRITE_PAUSE: Duration = Duration::from_millis(100);
@@ -22,18 +24,14 @@ impl Member {
     pub(super) fn step(&mut self, input: Input) -> Result<(), StartError> {
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
-            for effect in self.raft.step(self.now_ms(), input) {
+            for effect in self.raft.step(steady_ms(), input) {
                 self.carry_out(effect, &mut inputs)?;
             }
             if inputs.is_empty() {
                 inputs.extend(self.begin_term()?);
             }
         }
-        let quorum = (self.raft.epoch().get(), self.raft.high_watermark().get());
-        if **self.published.quorum.load() != quorum {
-            self.published.quorum.store(Arc::new(quorum));
-        }
-        self.published.kraft_version.store(self.raft.voters().kraft_version(), Ordering::Relaxed);
+        self.published.set_quorum(&self.raft);
         if self.decisions.is_some() || self.first_goal.is_some_and(|goal| goal <= self.applied) {
             self.published.is_current.store(true, Ordering::Release);
         }
@@ -183,17 +181,6 @@ impl Member {
         }
         // A new leader decides only after its first record is committed.
         let known = leader.filter(|_| self.raft.leader().is_none());
-        self.publish_leader(known);
-    }
-
-    pub(super) fn publish_leader(&self, id: Option<i32>) {
-        let leader = id.zip(self.raft.leader_address()).map(|(id, Address { host, port })| {
-            let address = match host.contains(':') {
-                true => format!("[{host}]:{port}"),
-                false => format!("{host}:{port}"),
-            };
-            Leader { id, epoch: self.raft.epoch().get(), address }
-        });
-        self.published.set_leader(leader.as_ref());
+        self.published.set_leader(known, &self.raft);
     }
 }

@@ -9,18 +9,18 @@ use bytes::BytesMut;
 use tokio::sync::{oneshot, watch};
 
 use super::decisions::Decisions;
-use super::peers::Peers;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
 use crate::base::{ErrorCode, LeaderEpoch, Offset, Protection, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
-use crate::os::Os;
+use crate::os::{Os, steady_ms};
 use crate::quorum::load::Loaded;
 use crate::quorum::memory::{Memory, is_rejoining};
 use crate::quorum::metadata_log::MetadataLog;
-use crate::quorum::observer::end_process;
+use crate::quorum::peers::{PeerEvent, Peers};
 use crate::quorum::published::Published;
-use crate::quorum::{StartError, SubmitError};
+use crate::quorum::start_error::end_process;
+use crate::quorum::{StartError, SubmitError, TWIN};
 use crate::raft::{Body, Caller, Input, Raft, Response, Stored, VoterHistory};
 use crate::record::control::Voter;
 
@@ -31,7 +31,8 @@ const HAND_OVER: Duration = Duration::from_secs(2);
 
 pub struct Member {
     pub(super) os: Os,
-    pub(super) started: Instant,
+    node: i32,
+    twin_warning_ms: i64,
     pub(super) raft: Raft,
     pub(super) log: MetadataLog,
     pub(super) memory: Memory,
@@ -108,11 +109,13 @@ impl Member {
             is_rejoining,
         };
         let seed = os.random_id().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-        let peers = Peers::new(inbox, settings.connection.clone(), settings.dialect());
+        let tell = move |event| drop(inbox.send(Message::Peer(event)));
+        let peers = Peers::new(tell, settings.connection.clone(), settings.identity());
         let mut member = Member {
             os: os.clone(),
-            started: Instant::now(),
-            raft: Raft::new(settings.raft(own), stored, seed, 0),
+            node: settings.node.get(),
+            twin_warning_ms: steady_ms() + 3 * settings.config.fetch_ms,
+            raft: Raft::new(settings.raft(own), stored, seed, steady_ms()),
             log,
             memory,
             image: loaded.image,
@@ -133,10 +136,6 @@ impl Member {
         member.published.apply(Some(&member.image), member.applied.get());
         member.step(Input::Time)?;
         Ok(member)
-    }
-
-    pub(super) fn now_ms(&self) -> i64 {
-        i64::try_from(self.started.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
 
     /// Whether no other node depends on this one's vote.
@@ -172,7 +171,7 @@ impl Member {
         inbox: &mpsc::Receiver<Message>,
         limit: Duration,
     ) -> Option<Vec<Message>> {
-        let wait = u64::try_from(self.raft.wake_at().saturating_sub(self.now_ms())).unwrap_or(0);
+        let wait = u64::try_from(self.raft.wake_at().saturating_sub(steady_ms())).unwrap_or(0);
         let first = match inbox.recv_timeout(Duration::from_millis(wait).min(limit)) {
             Ok(first) => first,
             Err(mpsc::RecvTimeoutError::Timeout) => return Some(Vec::new()),
@@ -198,30 +197,34 @@ impl Member {
                     let caller = self.add_caller(reply);
                     self.step(Input::RaiseVersion { caller, validate_only })?;
                 }
-                Message::Answered(id, response) => {
-                    if let Ok(Response {
-                        error: ErrorCode::None,
-                        body: Body::Fetch { high_watermark, .. },
-                        ..
-                    }) = &response
-                    {
-                        self.first_goal = self.first_goal.or(*high_watermark);
-                    }
+                Message::Peer(PeerEvent::Answered(id, response)) => {
+                    let goal = response.as_ref().ok().and_then(Response::high_watermark);
+                    self.first_goal = self.first_goal.or(goal);
+                    self.warn_of_twin(response.as_ref().ok().and_then(|it| it.leader));
                     self.step(Input::Response { id, response })?;
                 }
-                Message::Unreachable(address) => {
+                Message::Peer(PeerEvent::Unreachable(address)) => {
                     if self.raft.leader_address() == Some(address) {
                         self.step(Input::LeaderUnreachable)?;
                     }
                 }
                 Message::Describe(reply) => {
-                    let view = quorum_view::view(&self.raft, self.now_ms(), self.os.clock.now());
+                    let view = quorum_view::view(&self.raft, steady_ms(), self.os.clock.now());
                     let _ = reply.send(view); // the caller may have gone
                 }
                 Message::Stop { .. } => {}
             }
         }
         if commands.is_empty() { Ok(()) } else { self.decide(commands) }
+    }
+
+    /// The other voters name a leader that has just lost its disk only until their next election.
+    fn warn_of_twin(&mut self, leader: Option<i32>) {
+        let is_named = self.raft.is_rejoining() && leader == Some(self.node);
+        if is_named && steady_ms() >= self.twin_warning_ms {
+            self.twin_warning_ms = i64::MAX;
+            tracing::warn!("{TWIN}");
+        }
     }
 
     fn add_caller(&mut self, reply: oneshot::Sender<Response>) -> Caller {

@@ -9,13 +9,11 @@ mod commits;
 mod decisions;
 mod effects;
 mod member;
-mod peers;
 mod quorum_view;
 mod settings;
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
 use parking_lot::Mutex;
@@ -32,7 +30,8 @@ use crate::base::{ErrorCode, Offset, TopicId};
 use crate::log::{LogDir, StorageError};
 use crate::meta::{Answer, Command, Image, Refused};
 use crate::os::Os;
-use crate::raft::{Dialect, Request, Response};
+use crate::quorum::peers::PeerEvent;
+use crate::raft::{QuorumIdentity, Request, Response};
 use member::Member;
 
 /// The metadata store of a controller.
@@ -46,7 +45,7 @@ pub struct ControllerStore {
     active_epoch: watch::Receiver<Option<i32>>,
     inbox: Mutex<Option<mpsc::Sender<Message>>>,
     thread: Mutex<Option<JoinHandle<()>>>,
-    dialect: Arc<Dialect>,
+    identity: Arc<QuorumIdentity>,
     /// `None` for a node that is alone.
     controller: Option<Arc<ControllerLink>>,
 }
@@ -57,10 +56,7 @@ enum Message {
     /// A request of another node of the quorum, or of a broker that reads the log. Without a response
     /// the connection has to be closed.
     Serve(Request, oneshot::Sender<Response>),
-    /// The response of another node.
-    Answered(crate::raft::RequestId, Result<Response, crate::raft::Failure>),
-    /// No connection to this address can be opened.
-    Unreachable(crate::raft::Address),
+    Peer(PeerEvent),
     Describe(oneshot::Sender<QuorumView>),
     RaiseVersion {
         validate_only: bool,
@@ -97,7 +93,7 @@ impl ControllerStore {
         let published = Published::new();
         let (term, active_epoch) = watch::channel(None);
         let (inbox, messages) = mpsc::channel();
-        let dialect = Arc::new(settings.dialect());
+        let identity = Arc::new(settings.identity());
         let controller = settings.serves_others().then(|| {
             let leader = published.leader.subscribe();
             Arc::new(ControllerLink::new(leader, settings.connection.clone()))
@@ -126,7 +122,7 @@ impl ControllerStore {
             active_epoch,
             inbox: Mutex::new(Some(inbox)),
             thread: Mutex::new(Some(thread)),
-            dialect,
+            identity,
             controller,
         })
     }
@@ -152,8 +148,8 @@ impl ControllerStore {
     }
 
     /// The names that the quorum's messages need.
-    pub fn dialect(&self) -> &Arc<Dialect> {
-        &self.dialect
+    pub fn identity(&self) -> &Arc<QuorumIdentity> {
+        &self.identity
     }
 
     /// Serves another node of the quorum, or a broker that reads the metadata log. `None`: close the

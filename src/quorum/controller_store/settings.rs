@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::base::{BrokerId, TopicId};
 use crate::config::QuorumConfig;
 use crate::net::ConnectionSettings;
-use crate::raft::{self, Address, Dialect, Endpoints, KRAFT_VERSIONS};
+use crate::raft::{self, Address, Endpoints, KRAFT_VERSIONS, QuorumIdentity};
 use crate::record::control::Voter;
 
 /// The time between the elections that two voters begin after the leader's process has ended. It has to
@@ -72,8 +72,8 @@ impl QuorumSettings {
         self.endpoints.first().map_or_else(String::new, |(name, ..)| name.clone())
     }
 
-    pub fn dialect(&self) -> Dialect {
-        Dialect { cluster_id: self.cluster_id.as_str().into(), listener: self.listener() }
+    pub fn identity(&self) -> QuorumIdentity {
+        QuorumIdentity { cluster_id: self.cluster_id.as_str().into(), listener: self.listener() }
     }
 
     /// This node, as a voter.

@@ -7,9 +7,9 @@ use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::leader::Leader;
 use crate::base::ErrorCode;
-use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
+use crate::net::{ConnectionError, ConnectionSettings, Link, RequestConnection};
+use crate::quorum::published::Leader;
 use crate::wire::Request;
 use crate::wire::allocate_producer_ids::AllocateProducerIdsRequest;
 use crate::wire::alter_partition::AlterPartitionRequest;
@@ -79,8 +79,7 @@ pub enum ControllerError {
 #[derive(Debug)]
 pub struct ControllerLink {
     leader: watch::Receiver<Option<Leader>>,
-    settings: ConnectionSettings,
-    connection: Mutex<Option<Arc<RequestConnection>>>,
+    link: Link,
 }
 
 impl ControllerLink {
@@ -88,12 +87,12 @@ impl ControllerLink {
         leader: watch::Receiver<Option<Leader>>,
         settings: ConnectionSettings,
     ) -> ControllerLink {
-        ControllerLink { leader, settings, connection: Mutex::default() }
+        ControllerLink { leader, link: Link::new(settings) }
     }
 
     /// A link with a connection of its own.
     pub fn another(&self) -> ControllerLink {
-        ControllerLink::new(self.leader.clone(), self.settings.clone())
+        ControllerLink::new(self.leader.clone(), self.link.settings.clone())
     }
 
     /// Sends a request to the active controller. After NOT_CONTROLLER, a lost connection, or the
@@ -111,8 +110,7 @@ impl ControllerLink {
         loop {
             match timeout_at(deadline, self.attempt(request, &mut leader, within)).await {
                 Err(_) => {
-                    // A late response would delay those of later requests.
-                    self.disconnect().await;
+                    self.link.close().await;
                     return Err(ControllerError::TimedOut {
                         api: R::API.name,
                         after: within,
@@ -142,7 +140,7 @@ impl ControllerLink {
         let connect = async {
             let known = news.wait_for(Option::is_some).await.map(|leader| leader.clone());
             let leader = known.ok().flatten().ok_or(ControllerError::Stopped)?;
-            self.connect(&leader.address).await.map_err(|error| timed_out(Some(error)))
+            self.link.to(&leader.address).await.map_err(|error| timed_out(Some(error)))
         };
         let connection = timeout(within, connect).await.map_err(|_| timed_out(None))??;
         Ok(connection.api_versions().clone())
@@ -164,7 +162,7 @@ impl ControllerLink {
         };
         let known = news.wait_for(Option::is_some).await.map(|leader| leader.clone());
         let Some(leader) = known.map_err(|_| ControllerError::Stopped)? else { return Ok(None) };
-        let connection = self.connect(&leader.address).await.map_err(lost)?;
+        let connection = self.link.to(&leader.address).await.map_err(lost)?;
         let is_other = |now: &Option<Leader>| now.as_ref().is_some_and(|now| *now != leader);
         tokio::select! {
             response = connection.call(request, within) => {
@@ -175,23 +173,6 @@ impl ControllerLink {
                 connection.close();
                 Ok(None)
             }
-        }
-    }
-
-    async fn connect(&self, address: &str) -> Result<Arc<RequestConnection>, ConnectionError> {
-        let mut connection = self.connection.lock().await;
-        if let Some(open) = connection.as_ref().filter(|it| it.is_open() && it.address() == address)
-        {
-            return Ok(open.clone());
-        }
-        let opened = RequestConnection::open(address, &self.settings).await?;
-        *connection = Some(opened.clone());
-        Ok(opened)
-    }
-
-    async fn disconnect(&self) {
-        if let Some(connection) = self.connection.lock().await.take() {
-            connection.close();
         }
     }
 }

@@ -1,36 +1,30 @@
-//! The metadata store of a broker whose controllers are other nodes. A thread of its own reads the
-//! metadata log from the active controller and publishes the image. Nothing is stored on disk: each
-//! start begins with the controllers' newest snapshot.
+//! The metadata store of a broker whose controllers are other nodes. A thread of its own runs an
+//! observer of the quorum and publishes the image. Nothing is stored on disk: each start begins with
+//! the controllers' newest snapshot.
 
 mod cluster_id;
 mod controller_link;
-mod leader;
-mod log_reader;
-mod reader_thread;
-mod requests;
+mod follower;
 pub(super) mod submit;
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, mpsc};
 
 use tokio::sync::{oneshot, watch};
-use tokio_util::sync::CancellationToken;
 
 pub use cluster_id::find as find_cluster_id;
 pub use controller_link::{ControllerError, ControllerLink, ControllerRequest};
-pub use leader::Leader;
-pub use log_reader::ReadProblem;
-pub(super) use reader_thread::end_process;
 
+use super::peers::{PeerEvent, Peers};
 use super::published::Published;
+use super::start_error::end_process;
 use super::{MetadataStore, StartError, Status, Submitted};
-use crate::base::{BrokerId, Offset, TopicId};
+use crate::base::{BrokerId, Offset, TopicId, millis};
 use crate::meta::{Command, Image};
 use crate::net::ConnectionSettings;
-use crate::os::Os;
-use log_reader::LogReader;
-use reader_thread::ReaderThread;
-use requests::ObserverId;
+use crate::os::{Os, steady_ms};
+use crate::raft::QuorumIdentity;
+use follower::Follower;
 
 #[derive(Clone, Debug)]
 pub struct ObserverSettings {
@@ -51,7 +45,8 @@ pub struct Observer {
     cluster_id: String,
     published: Arc<Published>,
     controller: Arc<ControllerLink>,
-    stop: CancellationToken,
+    /// `None` ends the thread.
+    inbox: mpsc::Sender<Option<PeerEvent>>,
 }
 
 impl Observer {
@@ -62,22 +57,24 @@ impl Observer {
     /// # Errors
     /// The controllers belong to another cluster, or the metadata cannot be applied.
     pub async fn start(settings: ObserverSettings) -> Result<Arc<Observer>, StartError> {
-        let ObserverSettings { os, node, directory_id, controllers, connection, .. } = settings;
-        let cluster_id = match settings.cluster_id {
-            Some(known) => known,
-            None => cluster_id::find(&controllers, &connection).await,
+        let cluster_id = match &settings.cluster_id {
+            Some(known) => known.clone(),
+            None => cluster_id::find(&settings.controllers, &settings.connection).await,
         };
-        let id =
-            ObserverId { node: node.get(), directory: directory_id, cluster: cluster_id.clone() };
-        let published = Published::new();
-        let controller =
-            Arc::new(ControllerLink::new(published.leader.subscribe(), connection.clone()));
-        let stop = CancellationToken::new();
-        let observer = Observer { os, cluster_id, published: published.clone(), controller, stop };
+        let (published, (inbox, events)) = (Published::new(), mpsc::channel());
+        let follower = Follower::new(&settings, &cluster_id, published.clone());
+        let (tell, ObserverSettings { os, connection, .. }) = (inbox.clone(), settings);
+        let identity =
+            QuorumIdentity { cluster_id: cluster_id.as_str().into(), listener: String::new() };
+        let tell = move |event| drop(tell.send(Some(event)));
+        let peers = Peers::new(tell, connection.clone(), identity);
+        let controller = Arc::new(ControllerLink::new(published.leader.subscribe(), connection));
+        let observer = Observer { os, cluster_id, published, controller, inbox };
         let (complete, started) = oneshot::channel();
-        let reader = LogReader::new(id, controllers);
-        ReaderThread::new(reader, connection, published).start(observer.stop.clone(), complete)?;
-        // The thread ends without an answer only after `stop`.
+        let thread = std::thread::Builder::new().name("metadata".into());
+        thread
+            .spawn(move || run(follower, peers, &events, complete))
+            .map_err(StartError::Thread)?;
         started.await.unwrap_or(Err(StartError::Stopped))?;
         Ok(Arc::new(observer))
     }
@@ -92,9 +89,33 @@ impl Observer {
     }
 }
 
+/// Reports to `complete` once the image has all committed records, or that it never will.
+fn run(
+    mut follower: Follower,
+    mut peers: Peers,
+    events: &mpsc::Receiver<Option<PeerEvent>>,
+    complete: oneshot::Sender<Result<(), StartError>>,
+) {
+    let (mut complete, mut event) = (Some(complete), None);
+    loop {
+        let stepped = follower.step(steady_ms(), event, |id, to, it| peers.send(id, to, it));
+        match (stepped, complete.take()) {
+            (Err(error), None) => end_process(&error),
+            (Err(error), Some(complete)) => return drop(complete.send(Err(error))),
+            (Ok(()), Some(complete)) if follower.is_caught_up() => drop(complete.send(Ok(()))),
+            (Ok(()), waiting) => complete = waiting,
+        }
+        event = match events.recv_timeout(millis(follower.wake_at().saturating_sub(steady_ms()))) {
+            Ok(Some(event)) => Some(event),
+            Err(mpsc::RecvTimeoutError::Timeout) => None,
+            Ok(None) | Err(mpsc::RecvTimeoutError::Disconnected) => return,
+        };
+    }
+}
+
 impl Drop for Observer {
     fn drop(&mut self) {
-        self.stop.cancel();
+        let _ = self.inbox.send(None); // the thread may have ended
     }
 }
 

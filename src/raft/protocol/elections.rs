@@ -1,7 +1,7 @@
 //! Vote, BeginQuorumEpoch and EndQuorumEpoch.
 
 use super::{
-    Dialect, QuorumApi, TOPIC, leader_endpoint, leader_id, listeners, node_endpoints, only,
+    QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, listeners, node_endpoints, only,
     receiver, shared,
 };
 use crate::base::{LeaderEpoch, Offset, TopicId};
@@ -17,7 +17,7 @@ impl QuorumApi for VoteRequest {
         self.cluster_id.as_deref()
     }
 
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<VoteRequest> {
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<VoteRequest> {
         let Request::Vote(vote) = request else { return None };
         let partition = vote::request::PartitionData {
             partition_index: 0,
@@ -32,14 +32,14 @@ impl QuorumApi for VoteRequest {
         };
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         Some(VoteRequest {
-            cluster_id: Some(dialect.cluster_id.clone()),
+            cluster_id: Some(identity.cluster_id.clone()),
             voter_id: vote.voter.map_or(-1, |voter| voter.id),
             topics: vec![vote::request::TopicData { topic_name, partitions, ..Default::default() }],
             ..Default::default()
         })
     }
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request> {
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request> {
         let topic = only(self.topics).filter(|topic| topic.topic_name == TOPIC)?;
         let partition = only(topic.partitions).filter(|it| it.partition_index == 0)?;
         let candidate =
@@ -54,11 +54,11 @@ impl QuorumApi for VoteRequest {
             pre_vote: partition.pre_vote,
             voter: receiver(self.voter_id, partition.voter_directory_id),
         };
-        let is_valid = candidate.id >= 0 && dialect.accepts(self.cluster_id.as_ref());
+        let is_valid = candidate.id >= 0 && identity.accepts(self.cluster_id.as_ref());
         is_valid.then_some(Request::Vote(vote))
     }
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> VoteResponse {
+    fn encode_quorum_response(response: Response, identity: &QuorumIdentity) -> VoteResponse {
         let partition = vote::PartitionData {
             partition_index: 0,
             error_code: response.error.to_wire(),
@@ -70,17 +70,20 @@ impl QuorumApi for VoteRequest {
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         VoteResponse {
             topics: vec![vote::TopicData { topic_name, partitions, ..Default::default() }],
-            node_endpoints: node_endpoints!(dialect, &response => vote::NodeEndpoint),
+            node_endpoints: node_endpoints!(identity, &response => vote::NodeEndpoint),
             ..Default::default()
         }
     }
 
-    fn decode_quorum_response(response: VoteResponse, dialect: &Dialect) -> Option<Response> {
+    fn decode_quorum_response(
+        response: VoteResponse,
+        identity: &QuorumIdentity,
+    ) -> Option<Response> {
         let partition = only(only(response.topics)?.partitions)?;
         let leader = (partition.leader_id, partition.leader_epoch);
         let address = leader_endpoint!(response.node_endpoints, leader.0);
         let body = Body::Vote { granted: partition.vote_granted };
-        dialect.response(partition.error_code, leader, address, body)
+        identity.response(partition.error_code, leader, address, body)
     }
 }
 
@@ -89,7 +92,7 @@ impl QuorumApi for BeginQuorumEpochRequest {
         self.cluster_id.as_deref()
     }
 
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<Self> {
         let Request::BeginQuorumEpoch { leader, epoch, endpoints, voter } = request else {
             return None;
         };
@@ -102,7 +105,7 @@ impl QuorumApi for BeginQuorumEpochRequest {
         };
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         Some(BeginQuorumEpochRequest {
-            cluster_id: Some(dialect.cluster_id.clone()),
+            cluster_id: Some(identity.cluster_id.clone()),
             voter_id: voter.map_or(-1, |voter| voter.id),
             topics: vec![begin::request::TopicData {
                 topic_name,
@@ -114,10 +117,10 @@ impl QuorumApi for BeginQuorumEpochRequest {
         })
     }
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request> {
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request> {
         let topic = only(self.topics).filter(|topic| topic.topic_name == TOPIC)?;
         let partition = only(topic.partitions).filter(|it| it.partition_index == 0)?;
-        let is_valid = partition.leader_id >= 0 && dialect.accepts(self.cluster_id.as_ref());
+        let is_valid = partition.leader_id >= 0 && identity.accepts(self.cluster_id.as_ref());
         is_valid.then_some(Request::BeginQuorumEpoch {
             leader: partition.leader_id,
             epoch: LeaderEpoch::from_wire(partition.leader_epoch)?,
@@ -126,7 +129,10 @@ impl QuorumApi for BeginQuorumEpochRequest {
         })
     }
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> BeginQuorumEpochResponse {
+    fn encode_quorum_response(
+        response: Response,
+        identity: &QuorumIdentity,
+    ) -> BeginQuorumEpochResponse {
         let partition = begin::PartitionData {
             partition_index: 0,
             error_code: response.error.to_wire(),
@@ -137,16 +143,19 @@ impl QuorumApi for BeginQuorumEpochRequest {
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         BeginQuorumEpochResponse {
             topics: vec![begin::TopicData { topic_name, partitions, ..Default::default() }],
-            node_endpoints: node_endpoints!(dialect, &response => begin::NodeEndpoint),
+            node_endpoints: node_endpoints!(identity, &response => begin::NodeEndpoint),
             ..Default::default()
         }
     }
 
-    fn decode_quorum_response(response: Self::Response, dialect: &Dialect) -> Option<Response> {
+    fn decode_quorum_response(
+        response: Self::Response,
+        identity: &QuorumIdentity,
+    ) -> Option<Response> {
         let partition = only(only(response.topics)?.partitions)?;
         let leader = (partition.leader_id, partition.leader_epoch);
         let address = leader_endpoint!(response.node_endpoints, leader.0);
-        dialect.response(partition.error_code, leader, address, Body::Empty)
+        identity.response(partition.error_code, leader, address, Body::Empty)
     }
 }
 
@@ -155,7 +164,7 @@ impl QuorumApi for EndQuorumEpochRequest {
         self.cluster_id.as_deref()
     }
 
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<Self> {
         let Request::EndQuorumEpoch { leader, epoch, endpoints, preferred } = request else {
             return None;
         };
@@ -174,21 +183,21 @@ impl QuorumApi for EndQuorumEpochRequest {
         };
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         Some(EndQuorumEpochRequest {
-            cluster_id: Some(dialect.cluster_id.clone()),
+            cluster_id: Some(identity.cluster_id.clone()),
             topics: vec![end::request::TopicData { topic_name, partitions, ..Default::default() }],
             leader_endpoints: listeners!(endpoints => end::LeaderEndpoint),
             ..Default::default()
         })
     }
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request> {
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request> {
         let topic = only(self.topics).filter(|topic| topic.topic_name == TOPIC)?;
         let partition = only(topic.partitions).filter(|it| it.partition_index == 0)?;
         let candidates = partition.preferred_candidates.iter();
         let candidates = candidates.map(|it| (it.candidate_id, it.candidate_directory_id));
         let successors = partition.preferred_successors.iter().map(|id| (*id, TopicId::ZERO));
         let preferred = candidates.chain(successors);
-        let is_valid = partition.leader_id >= 0 && dialect.accepts(self.cluster_id.as_ref());
+        let is_valid = partition.leader_id >= 0 && identity.accepts(self.cluster_id.as_ref());
         is_valid.then_some(Request::EndQuorumEpoch {
             leader: partition.leader_id,
             epoch: LeaderEpoch::from_wire(partition.leader_epoch)?,
@@ -197,7 +206,10 @@ impl QuorumApi for EndQuorumEpochRequest {
         })
     }
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> EndQuorumEpochResponse {
+    fn encode_quorum_response(
+        response: Response,
+        identity: &QuorumIdentity,
+    ) -> EndQuorumEpochResponse {
         let partition = end::PartitionData {
             partition_index: 0,
             error_code: response.error.to_wire(),
@@ -208,15 +220,18 @@ impl QuorumApi for EndQuorumEpochRequest {
         let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
         EndQuorumEpochResponse {
             topics: vec![end::TopicData { topic_name, partitions, ..Default::default() }],
-            node_endpoints: node_endpoints!(dialect, &response => end::NodeEndpoint),
+            node_endpoints: node_endpoints!(identity, &response => end::NodeEndpoint),
             ..Default::default()
         }
     }
 
-    fn decode_quorum_response(response: Self::Response, dialect: &Dialect) -> Option<Response> {
+    fn decode_quorum_response(
+        response: Self::Response,
+        identity: &QuorumIdentity,
+    ) -> Option<Response> {
         let partition = only(only(response.topics)?.partitions)?;
         let leader = (partition.leader_id, partition.leader_epoch);
         let address = leader_endpoint!(response.node_endpoints, leader.0);
-        dialect.response(partition.error_code, leader, address, Body::Empty)
+        identity.response(partition.error_code, leader, address, Body::Empty)
     }
 }

@@ -19,7 +19,7 @@ const TOPIC: &str = "__cluster_metadata";
 
 /// What the messages of one quorum have in common.
 #[derive(Clone, Debug)]
-pub struct Dialect {
+pub struct QuorumIdentity {
     pub cluster_id: ByteString,
     /// The listener that received the request. Responses name the leader's address for it.
     pub listener: String,
@@ -32,16 +32,19 @@ pub trait QuorumApi: wire::Request {
     fn cluster_id(&self) -> Option<&str>;
 
     /// `None` if the request belongs to another API.
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self>;
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<Self>;
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request>;
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request>;
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> Self::Response;
+    fn encode_quorum_response(response: Response, identity: &QuorumIdentity) -> Self::Response;
 
-    fn decode_quorum_response(response: Self::Response, dialect: &Dialect) -> Option<Response>;
+    fn decode_quorum_response(
+        response: Self::Response,
+        identity: &QuorumIdentity,
+    ) -> Option<Response>;
 }
 
-impl Dialect {
+impl QuorumIdentity {
     /// A request without a cluster id is for every cluster.
     fn accepts(&self, cluster_id: Option<&ByteString>) -> bool {
         cluster_id.is_none_or(|id| *id == self.cluster_id)
@@ -106,9 +109,9 @@ use listeners;
 
 /// The leader's address, as the list in a response.
 macro_rules! node_endpoints {
-    ($dialect:expr, $response:expr => $node:ty) => {{
+    ($identity:expr, $response:expr => $node:ty) => {{
         type Node = $node;
-        let address = $dialect.leader_address($response);
+        let address = $identity.leader_address($response);
         let node = |(node_id, host, port): (i32, _, u16)| {
             let port = port.into();
             Node { node_id, host, port, ..Default::default() }

@@ -1,9 +1,9 @@
 //! Fetch and FetchSnapshot of the metadata log.
 
-use super::{Dialect, QuorumApi, TOPIC, leader_endpoint, leader_id, node_endpoints, only};
+use super::{QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, node_endpoints, only};
 use crate::base::{LeaderEpoch, Offset, TopicId};
 use crate::raft::{
-    Body, Chunk, Fetch, FetchSnapshot, Fetched, LogEnd, ReplicaKey, Request, Response,
+    Body, Chunk, ErrorCode, Fetch, FetchSnapshot, Fetched, LogEnd, ReplicaKey, Request, Response,
 };
 use crate::wire::Records;
 use crate::wire::fetch::{
@@ -22,7 +22,7 @@ impl QuorumApi for FetchRequest {
         self.cluster_id.as_deref()
     }
 
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<FetchRequest> {
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<FetchRequest> {
         let Request::Fetch(fetch) = request else { return None };
         let partition = FetchPartition {
             partition: 0,
@@ -44,13 +44,13 @@ impl QuorumApi for FetchRequest {
             max_wait_ms: i32::try_from(fetch.max_wait_ms).unwrap_or(i32::MAX),
             max_bytes: fetch.max_bytes,
             topics: vec![topic],
-            cluster_id: Some(dialect.cluster_id.clone()),
+            cluster_id: Some(identity.cluster_id.clone()),
             replica_state: ReplicaState { replica_id, ..ReplicaState::default() },
             ..FetchRequest::default()
         })
     }
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request> {
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request> {
         let id = self.replica_id.max(self.replica_state.replica_id);
         let is_ours = |it: &FetchTopic| it.topic == TOPIC || it.topic_id == TopicId::METADATA;
         let topic = only(self.topics).filter(is_ours)?;
@@ -63,12 +63,12 @@ impl QuorumApi for FetchRequest {
             max_wait_ms: self.max_wait_ms.into(),
             max_bytes: self.max_bytes,
         };
-        let is_valid = self.max_wait_ms >= 0 && dialect.accepts(self.cluster_id.as_ref());
+        let is_valid = self.max_wait_ms >= 0 && identity.accepts(self.cluster_id.as_ref());
         is_valid.then_some(Request::Fetch(fetch))
     }
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> FetchResponse {
-        let node_endpoints = node_endpoints!(dialect, &response => fetch::NodeEndpoint);
+    fn encode_quorum_response(response: Response, identity: &QuorumIdentity) -> FetchResponse {
+        let node_endpoints = node_endpoints!(identity, &response => fetch::NodeEndpoint);
         let mut partition = PartitionData {
             error_code: response.error.to_wire(),
             high_watermark: -1,
@@ -104,7 +104,13 @@ impl QuorumApi for FetchRequest {
         FetchResponse { responses: vec![topic], node_endpoints, ..FetchResponse::default() }
     }
 
-    fn decode_quorum_response(response: FetchResponse, dialect: &Dialect) -> Option<Response> {
+    fn decode_quorum_response(
+        response: FetchResponse,
+        identity: &QuorumIdentity,
+    ) -> Option<Response> {
+        if response.error_code == ErrorCode::InconsistentClusterId.to_wire() {
+            return identity.response(response.error_code, (-1, 0), None, Body::Empty);
+        }
         let partition = only(only(response.responses)?.partitions)?;
         let leader = (partition.current_leader.leader_id, partition.current_leader.leader_epoch);
         let address = leader_endpoint!(response.node_endpoints, leader.0);
@@ -121,7 +127,7 @@ impl QuorumApi for FetchRequest {
             log_start: Offset::from_wire(partition.log_start_offset).unwrap_or_default(),
             fetched,
         };
-        dialect.response(partition.error_code, leader, address, body)
+        identity.response(partition.error_code, leader, address, body)
     }
 }
 
@@ -130,7 +136,7 @@ impl QuorumApi for FetchSnapshotRequest {
         self.cluster_id.as_deref()
     }
 
-    fn encode_quorum_request(request: &Request, dialect: &Dialect) -> Option<Self> {
+    fn encode_quorum_request(request: &Request, identity: &QuorumIdentity) -> Option<Self> {
         let Request::FetchSnapshot(fetch) = request else { return None };
         let partition = snapshot::request::PartitionSnapshot {
             partition: 0,
@@ -153,12 +159,12 @@ impl QuorumApi for FetchSnapshotRequest {
                 partitions,
                 ..Default::default()
             }],
-            cluster_id: Some(dialect.cluster_id.clone()),
+            cluster_id: Some(identity.cluster_id.clone()),
             ..Default::default()
         })
     }
 
-    fn decode_quorum_request(self, dialect: &Dialect) -> Option<Request> {
+    fn decode_quorum_request(self, identity: &QuorumIdentity) -> Option<Request> {
         let topic = only(self.topics).filter(|topic| topic.name == TOPIC)?;
         let partition = only(topic.partitions).filter(|it| it.partition == 0)?;
         let id = &partition.snapshot_id;
@@ -169,11 +175,14 @@ impl QuorumApi for FetchSnapshotRequest {
             position: u64::try_from(partition.position).ok()?,
             max_bytes: self.max_bytes,
         };
-        dialect.accepts(self.cluster_id.as_ref()).then_some(Request::FetchSnapshot(fetch))
+        identity.accepts(self.cluster_id.as_ref()).then_some(Request::FetchSnapshot(fetch))
     }
 
-    fn encode_quorum_response(response: Response, dialect: &Dialect) -> FetchSnapshotResponse {
-        let node_endpoints = node_endpoints!(dialect, &response => snapshot::NodeEndpoint);
+    fn encode_quorum_response(
+        response: Response,
+        identity: &QuorumIdentity,
+    ) -> FetchSnapshotResponse {
+        let node_endpoints = node_endpoints!(identity, &response => snapshot::NodeEndpoint);
         let mut partition = snapshot::PartitionSnapshot {
             error_code: response.error.to_wire(),
             current_leader: snapshot::LeaderIdAndEpoch {
@@ -198,7 +207,10 @@ impl QuorumApi for FetchSnapshotRequest {
         }
     }
 
-    fn decode_quorum_response(response: Self::Response, dialect: &Dialect) -> Option<Response> {
+    fn decode_quorum_response(
+        response: Self::Response,
+        identity: &QuorumIdentity,
+    ) -> Option<Response> {
         let partition = only(only(response.topics)?.partitions)?;
         let leader = (partition.current_leader.leader_id, partition.current_leader.leader_epoch);
         let address = leader_endpoint!(response.node_endpoints, leader.0);
@@ -211,6 +223,6 @@ impl QuorumApi for FetchSnapshotRequest {
             }),
             _ => Body::Empty,
         };
-        dialect.response(partition.error_code, leader, address, body)
+        identity.response(partition.error_code, leader, address, body)
     }
 }

@@ -13,8 +13,8 @@ use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
 use crate::wire::update_raft_voter::UpdateRaftVoterRequest;
 use crate::wire::vote::VoteRequest;
 
-fn dialect() -> Dialect {
-    Dialect { cluster_id: "cluster".into(), listener: "CONTROLLER".to_owned() }
+fn identity() -> QuorumIdentity {
+    QuorumIdentity { cluster_id: "cluster".into(), listener: "CONTROLLER".to_owned() }
 }
 
 fn endpoints() -> Endpoints {
@@ -31,15 +31,15 @@ fn end() -> LogEnd {
 
 /// Sends request and response through the newest version of an API.
 fn assert_survives<R: QuorumApi>(request: Request, body: Body) {
-    let encoded = R::encode_quorum_request(&request, &dialect()).expect("its API");
+    let encoded = R::encode_quorum_request(&request, &identity()).expect("its API");
     let version = R::API.versions.max;
     let mut frame = crate::wire::Encoder::default();
     encoded.encode(version, &mut frame).unwrap();
     let decoded = R::decode(version, frame.into_bytes().expect("no placeholders")).unwrap();
-    assert_eq!(decoded.decode_quorum_request(&dialect()), Some(request.clone()));
-    let other = Dialect { cluster_id: "other".into(), ..dialect() };
+    assert_eq!(decoded.decode_quorum_request(&identity()), Some(request.clone()));
+    let other = QuorumIdentity { cluster_id: "other".into(), ..identity() };
     let foreign = R::encode_quorum_request(&request, &other).unwrap();
-    assert_eq!(foreign.decode_quorum_request(&dialect()), None, "another cluster");
+    assert_eq!(foreign.decode_quorum_request(&identity()), None, "another cluster");
 
     let response = Response {
         error: ErrorCode::None,
@@ -48,8 +48,8 @@ fn assert_survives<R: QuorumApi>(request: Request, body: Body) {
         endpoints: Arc::new(endpoints()),
         body,
     };
-    let encoded = R::encode_quorum_response(response.clone(), &dialect());
-    assert_eq!(R::decode_quorum_response(encoded, &dialect()), Some(response));
+    let encoded = R::encode_quorum_response(response.clone(), &identity());
+    assert_eq!(R::decode_quorum_response(encoded, &identity()), Some(response));
 }
 
 #[test]
@@ -110,11 +110,11 @@ fn administrators_change_voters_with_kafkas_requests() {
         kraft_versions: (0, 0),
     };
     let add = Request::AddVoter { voter, ack_when_committed: false, in_pairs: true };
-    let encoded = AddRaftVoterRequest::encode_quorum_request(&add, &dialect()).unwrap();
-    assert_eq!(encoded.decode_quorum_request(&dialect()), Some(add));
+    let encoded = AddRaftVoterRequest::encode_quorum_request(&add, &identity()).unwrap();
+    assert_eq!(encoded.decode_quorum_request(&identity()), Some(add));
     let remove = Request::RemoveVoter(replica(4));
-    let encoded = RemoveRaftVoterRequest::encode_quorum_request(&remove, &dialect()).unwrap();
-    assert_eq!(encoded.decode_quorum_request(&dialect()), Some(remove));
+    let encoded = RemoveRaftVoterRequest::encode_quorum_request(&remove, &identity()).unwrap();
+    assert_eq!(encoded.decode_quorum_request(&identity()), Some(remove));
 }
 
 /// CVE-2026-83525: a request with an empty list ends Kafka's controller.
@@ -122,12 +122,12 @@ fn administrators_change_voters_with_kafkas_requests() {
 fn requests_without_their_partition_are_refused() {
     macro_rules! assert_refused {
         ($($request:ident),*) => {$(
-            let cluster_id = Some((&*dialect().cluster_id).into());
+            let cluster_id = Some((&*identity().cluster_id).into());
             let empty = $request { cluster_id: cluster_id.clone(), ..Default::default() };
-            assert_eq!(empty.decode_quorum_request(&dialect()), None, stringify!($request));
+            assert_eq!(empty.decode_quorum_request(&identity()), None, stringify!($request));
             let topics = vec![Default::default()];
             let empty = $request { cluster_id, topics, ..Default::default() };
-            assert_eq!(empty.decode_quorum_request(&dialect()), None, stringify!($request));
+            assert_eq!(empty.decode_quorum_request(&identity()), None, stringify!($request));
         )*};
     }
     assert_refused!(

@@ -1,14 +1,13 @@
-//! A leader's side, with the checks of `src/broker/handlers/fetch/read.rs` in the same order.
-
-use crate::base::{ErrorCode, Offset};
-use crate::log::Verification;
-use crate::replica::{AppendError, Replica, ReplicaFetch};
+//! A leader's side. The checks of Produce and Fetch are those of [`Replica`], which the broker uses.
 
 use super::checker::Invariant;
 use super::context::{Context, TxnDecision};
 use super::messages::{Content, Fetch, Fetched, Produce, Produced, Response};
 use super::process::{Process, Wait};
 use super::settings::Sabotage;
+use crate::base::{ErrorCode, Offset};
+use crate::log::Verification;
+use crate::replica::{AppendError, Reader, Replica, ReplicaFetch};
 
 impl Process {
     pub fn produce(&mut self, produce: Produce, cx: &mut Context) {
@@ -114,10 +113,9 @@ impl Process {
             return;
         }
         let (high_watermark, epoch) = (replica.log.high_watermark(), replica.leader_epoch().get());
-        let enough = replica.require_min_isr().is_ok();
+        let result = replica.acknowledgement().map_err(|error| error.code());
         for wait in self.waits.extract_if(.., |wait| wait.up_to <= high_watermark) {
-            let result = if enough { Ok(()) } else { Err(ErrorCode::NotEnoughReplicasAfterAppend) };
-            if enough && wait.base >= replica.log.start() {
+            if result.is_ok() && wait.base >= replica.log.start() {
                 cx.checker.acknowledged(epoch, wait.base.get(), wait.sent.as_ref());
                 cx.count("acknowledged batches");
             }
@@ -182,15 +180,7 @@ impl Process {
     /// The replica, if it leads in the epoch that the follower knows.
     fn led_for(&mut self, fetch: &Fetch) -> Result<&mut Replica, ErrorCode> {
         let replica = self.replica.as_mut().ok_or(ErrorCode::NotLeaderOrFollower)?;
-        match fetch.position.leader_epoch.cmp(&replica.leader_epoch()) {
-            std::cmp::Ordering::Less => return Err(ErrorCode::FencedLeaderEpoch),
-            std::cmp::Ordering::Greater => return Err(ErrorCode::UnknownLeaderEpoch),
-            std::cmp::Ordering::Equal => {}
-        }
-        let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
-        match leader.replicas().contains(&fetch.from) {
-            true => Ok(replica),
-            false => Err(ErrorCode::UnknownLeaderEpoch),
-        }
+        replica.check_reader(Reader::Follower(fetch.from), fetch.position.leader_epoch.get())?;
+        Ok(replica)
     }
 }

@@ -28,7 +28,7 @@ const TOPICS: [(&str, &[i32], &str); 5] = [
     ("__consumer_offsets", &[1], "1"),
     ("__transaction_state", &[1], "1"),
 ];
-/// A transaction whose marker waits for the partition without a leader.
+/// A transaction whose marker waits for a partition whose ISR is too small.
 const UNFINISHED: &str = "unfinished";
 
 #[derive(Clone, Copy)]
@@ -95,7 +95,8 @@ const INTENDED_FIELDS: [(&str, &[&str], &str); 3] = [
     ("DescribeQuorum", &["nodes"], "Kafka lists no listeners behind a broker"),
 ];
 /// Responses that differ by design: an API, a part of the situations' names, and the reason.
-const INTENDED: [(&str, &str, &str); 4] = [
+const INTENDED: [(&str, &str, &str); 5] = [
+    ("EndTxn", "unfinished", "klog refuses the opposite outcome at once, Kafka after the markers"),
     ("AlterConfigs", "twice", "Kafka never answers"),
     ("AlterUserScramCredentials", "twice", "klog reports the repetition before the missing user"),
     ("ConsumerGroupHeartbeat", "", "klog lets the member of a lost group join again"),

@@ -114,7 +114,9 @@ impl Sender<'_> {
             self.raw = Raw::log_in(self.address, self.user);
             return "no response".into();
         };
-        response.as_object_mut().unwrap().remove("finalized_features_epoch");
+        for varying in ["finalized_features_epoch", "session_id"] {
+            response.as_object_mut().unwrap().remove(varying);
+        }
         response.to_string()
     }
 }

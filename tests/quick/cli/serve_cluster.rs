@@ -93,7 +93,7 @@ fn single_node_grows_when_others_join_it() {
     let refused = assert_cmd::Command::from_std(join(&alone.address)).assert().code(1);
     let said = stderr(&refused);
     assert!(
-        said.contains("serves no other nodes") && said.contains("--controller-listen"),
+        said.contains("has no controller listener") && said.contains("--controller-listen"),
         "{said}"
     );
     drop(alone);

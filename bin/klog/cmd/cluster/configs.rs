@@ -2,8 +2,7 @@
 
 use anyhow::Context as _;
 use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
-use klog::config::BrokerConfig;
-use klog::config::{AUTHORIZATION_KEYS, BROKER_KEYS, CLUSTER_KEYS, nearest};
+use klog::config::{BrokerConfig, nearest};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -129,7 +128,7 @@ async fn list(
                 continue;
             }
             // Other brokers may have no documentation, or a longer one.
-            let mut keys = BROKER_KEYS.iter().chain(CLUSTER_KEYS).chain(AUTHORIZATION_KEYS);
+            let mut keys = klog::config::BrokerConfig::own_keys();
             let known = keys.find(|key| key.name == config.name).map(|key| key.doc.to_owned());
             rows.push(Config {
                 node,

@@ -86,7 +86,9 @@ async fn features(admin: &Admin) -> anyhow::Result<BTreeMap<String, Feature>> {
     for broker in admin.describe_cluster().await.map_err(explain)?.brokers {
         match admin.describe_features_of(broker.id).await {
             Ok(features) => of_brokers.push(features),
-            Err(error) => tracing::warn!("node {} does not tell its features: {error}", broker.id),
+            Err(error) => {
+                tracing::warn!("node {} does not report its features: {error}", broker.id)
+            }
         }
     }
     // The broker with the newest metadata knows the present levels.

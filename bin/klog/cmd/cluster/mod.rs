@@ -14,6 +14,7 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
+use klog::base::host_port;
 
 pub use self::moves::resize;
 
@@ -79,8 +80,5 @@ async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 /// `host:port`, with brackets around an IPv6 address.
 fn address(host: &str, port: impl std::fmt::Display) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
-    }
+    host_port(host, port)
 }

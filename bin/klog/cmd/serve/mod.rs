@@ -157,7 +157,7 @@ async fn serve(
     let mut signals = Signals::install()?;
     let metadata = config.metadata_dir().to_owned();
     let (node, dirs) = (config.node_id, config.log_dirs.clone());
-    let joins_cluster = config.cluster.is_some() || !config.controller_sockets.is_empty();
+    let joins_cluster = config.topology() != Topology::Standalone;
     let cluster_stops = end_of_stdin(is_supervised);
     tokio::pin!(cluster_stops);
     let broker = tokio::select! {

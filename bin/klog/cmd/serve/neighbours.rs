@@ -121,7 +121,7 @@ pub async fn find(args: &Args) -> anyhow::Result<Neighbours> {
 async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::Result<Neighbours> {
     let (config, has_id) = before_joining(args, &settings, &nodes[0])?;
     // A node that is only a broker does not join the controllers.
-    if config.cluster.is_none() {
+    if config.topology() != Topology::BrokerOnly {
         settings.push(("controller.quorum.auto.join.enable", "true".into()));
     }
     let (home, links) = (config.metadata_dir(), links(args, &config)?);
@@ -129,7 +129,7 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
     let known_id = known.as_ref().map(|known| known.node_id.get());
     let (mut address, mut found) = reach(nodes, &links, false).await;
     if let Err(error) = &found
-        && config.cluster.is_none()
+        && config.topology() != Topology::BrokerOnly
         && !args.only_checks()
         && let Some((id, mut others)) = known_controllers(home)
     {

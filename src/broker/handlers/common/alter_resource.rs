@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::api_error::{ApiError, duplicates};
+use super::api_error::ApiError;
 use super::config_entries::{BROKER, BROKER_LOGGER, TOPIC, check_broker, check_group};
 use crate::base::ErrorCode;
-use crate::broker::dynamic_config::{GROUP, apply_connection_limits};
+use crate::broker::authorization::repeated;
 use crate::broker::loggers::LevelError;
 use crate::broker::node::Node;
-use crate::meta::{Command, ConfigOp, ConfigScope};
+use crate::meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
 
 /// Changes the configs of a resource. `replace` unsets the configs that are not named.
 /// `validate_only` changes nothing.
@@ -22,7 +22,7 @@ pub async fn change(
     replace: bool,
     validate_only: bool,
 ) -> Result<(), ApiError> {
-    if let Some(key) = duplicates(changes.iter().map(|(key, _)| key.clone())).into_iter().next() {
+    if let Some(key) = repeated(changes.iter().map(|(key, _)| key.clone())).into_iter().next() {
         return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{key} is given twice")));
     }
     match kind {
@@ -76,7 +76,7 @@ async fn commit(
     node.store.submit(command).await?;
     node.apply_metadata().await;
     if is_of_broker {
-        apply_connection_limits(node);
+        node.server.apply_limits();
     }
     Ok(())
 }

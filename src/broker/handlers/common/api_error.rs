@@ -47,9 +47,3 @@ pub fn error_fields<T>(result: &Result<T, ApiError>) -> (i16, Option<ByteString>
         ),
     }
 }
-
-/// The keys that occur more than once.
-pub fn duplicates<K: Eq + Hash + Clone>(keys: impl IntoIterator<Item = K>) -> HashSet<K> {
-    let mut seen = HashSet::new();
-    keys.into_iter().filter(|key| !seen.insert(key.clone())).collect()
-}

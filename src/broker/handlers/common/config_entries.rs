@@ -9,9 +9,8 @@ use bytestring::ByteString;
 use super::api_error::ApiError;
 use crate::base::ErrorCode;
 use crate::config::{
-    AUTHORIZATION_KEYS, BROKER_KEYS, BrokerConfig, CLUSTER_KEYS, GROUP_KEYS, KAFKA_BROKER_KEYS,
-    Key, Kind, SECURITY_KEYS, Source, TOPIC_KEYS, TopicConfig, UNUSED_TOPIC_KEYS, Update,
-    broker_key, kafka_broker_key, topic_key,
+    BrokerConfig, GROUP_KEYS, KAFKA_BROKER_KEYS, Key, Kind, SECURITY_KEYS, Source, TOPIC_KEYS,
+    TopicConfig, UNUSED_TOPIC_KEYS, Update, broker_key, kafka_broker_key, topic_key,
 };
 use crate::meta::{ConfigResource, Image, MAX_CONFIG_BYTES};
 
@@ -253,12 +252,6 @@ struct KnownKey {
     internal: bool,
 }
 
-/// The configs of the broker itself that klog supports.
-fn own_keys() -> impl Iterator<Item = &'static Key> {
-    let own = BROKER_KEYS.iter().chain(CLUSTER_KEYS).chain(AUTHORIZATION_KEYS);
-    own.chain(SECURITY_KEYS)
-}
-
 fn known_broker_keys() -> impl Iterator<Item = KnownKey> {
     let supported = |name, key: &'static Key| KnownKey {
         name,
@@ -270,7 +263,7 @@ fn known_broker_keys() -> impl Iterator<Item = KnownKey> {
                 && kafka_broker_key(name).is_some_and(|key| key.update != Update::No)),
         internal: BrokerConfig::is_hidden_until_set(name),
     };
-    let own = own_keys().map(move |key| supported(key.name, key));
+    let own = BrokerConfig::own_keys().map(move |key| supported(key.name, key));
     let of_topics =
         TOPIC_KEYS.iter().filter_map(move |key| Some(supported(broker_key(key.name)?, key)));
     let others = KAFKA_BROKER_KEYS.iter().map(|key| KnownKey {
@@ -281,7 +274,8 @@ fn known_broker_keys() -> impl Iterator<Item = KnownKey> {
         internal: key.internal,
     });
     let is_new = |known: &KnownKey| {
-        topic_key(known.name).is_none() && !own_keys().any(|key| key.name == known.name)
+        topic_key(known.name).is_none()
+            && !BrokerConfig::own_keys().any(|key| key.name == known.name)
     };
     own.chain(of_topics).chain(others.filter(is_new))
 }
@@ -328,7 +322,7 @@ impl<'a> BrokerValues<'a> {
         let is_missing = |value: &String| {
             value.is_empty()
                 && name != "authorizer.class.name"
-                && own_keys()
+                && BrokerConfig::own_keys()
                     .any(|key| key.name == name && matches!(key.kind, Kind::String | Kind::Class))
         };
         let default = DEFAULTS.kafka_value(name).filter(|value| !is_missing(value));

@@ -3,7 +3,10 @@
 pub mod acl_filter;
 pub mod alter_resource;
 pub mod api_error;
+pub mod cluster_command;
 pub mod config_entries;
+mod config_rights;
+mod durable_reply;
 pub mod leader_hints;
 pub mod mutation_quota;
 pub mod partition_lookup;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::base::ErrorCode;
 use crate::broker::partition::Partition;
 use crate::broker::partitions::{Slot, TopicLogs};
+use crate::replica::check_epoch;
 
 /// Finds a partition of a topic. Returns `unknown` if there is no such topic.
 pub fn find(
@@ -32,17 +33,6 @@ pub fn find_led(
     epoch: i32,
 ) -> Result<Arc<Partition>, ErrorCode> {
     let partition = find(topic, index, unknown)?;
-    check_epoch(&partition, epoch)?;
+    check_epoch(partition.leader_epoch(), epoch)?;
     if partition.leads() { Ok(partition) } else { Err(ErrorCode::NotLeaderOrFollower) }
-}
-
-/// Compares the leader epoch that a client knows with the leader's (KIP-320). -1: the client knows
-/// none.
-pub fn check_epoch(partition: &Partition, known: i32) -> Result<(), ErrorCode> {
-    match known.cmp(&partition.leader_epoch().get()) {
-        _ if known < 0 => Ok(()),
-        Ordering::Less => Err(ErrorCode::FencedLeaderEpoch),
-        Ordering::Equal => Ok(()),
-        Ordering::Greater => Err(ErrorCode::UnknownLeaderEpoch),
-    }
 }

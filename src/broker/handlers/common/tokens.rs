@@ -1,13 +1,15 @@
 //! The common parts of the requests about delegation tokens.
 
-use subtle::ConstantTimeEq as _;
+use std::sync::Arc;
 
 use bytestring::ByteString;
+use subtle::ConstantTimeEq as _;
 
 use crate::auth::{Principal, token_hmac};
 use crate::base::ErrorCode;
-use crate::broker::dispatch::Origin;
 use crate::broker::node::Node;
+use crate::broker::origin::Origin;
+use crate::config::Topology;
 use crate::meta::records::security::DelegationTokenRecord;
 use crate::meta::{
     Answer, ClusterAnswer, ClusterCommand, Command, TokenChange, TokenRules, is_token_expired,
@@ -43,14 +45,14 @@ pub async fn submit(node: &Node, change: TokenChange) -> Result<DelegationTokenR
 }
 
 /// Deletes the tokens that have expired, if this node decides for the cluster.
-pub async fn delete_expired(node: &Node) {
+pub async fn delete_expired(node: Arc<Node>) {
     let decides = match &node.controller {
         Some(controller) => controller.is_active(),
-        None => node.cluster.is_none(),
+        None => node.config.topology() == Topology::Standalone,
     };
     let has_expired = || node.image().tokens().any(|token| is_token_expired(token, node.now()));
     while decides && has_expired() {
-        if let Err(error) = node.store.submit(command(node, TokenChange::DeleteExpired)).await {
+        if let Err(error) = node.store.submit(command(&node, TokenChange::DeleteExpired)).await {
             tracing::warn!(%error, "cannot delete expired delegation tokens; retrying later");
             return;
         }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
-use crate::broker::authorization::Access;
-use crate::broker::authorization::rights::{FETCH, REPLICATE};
-use crate::broker::dispatch::Origin;
+use crate::broker::authorization::{Access, Checked, Guarded};
 use crate::broker::node::Node;
-use crate::wire::fetch::FetchRequest;
+use crate::broker::origin::Origin;
+use crate::broker::table::{FETCH, REPLICATE};
+use crate::wire::fetch::{FetchRequest, FetchResponse};
 
 #[derive(Clone, Debug)]
 pub enum FetchAccess {
@@ -45,5 +45,17 @@ impl FetchAccess {
             FetchAccess::Consumer(access) => access.allows(FETCH, topic),
         };
         if allowed { Ok(()) } else { Err(FETCH.error()) }
+    }
+}
+
+impl Guarded for FetchRequest {
+    /// On a controllers' listener, this is the metadata log. A broker's handler knows the partitions of
+    /// a fetch session, which the request does not name, and checks them itself.
+    fn authorize(&mut self, access: &Access) -> Checked<FetchResponse> {
+        if !access.for_controller || access.allows_cluster(REPLICATE) {
+            return Checked::Allowed;
+        }
+        let error_code = REPLICATE.error().to_wire();
+        Checked::Refused(FetchResponse { error_code, ..Default::default() })
     }
 }

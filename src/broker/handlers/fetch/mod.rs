@@ -30,7 +30,7 @@ use self::answer::answer;
 use self::park::park;
 use self::prepare::Preparation;
 use self::read::{NotRead, PartitionRead, find, read};
-use crate::base::{ErrorCode, TopicId};
+use crate::base::{ErrorCode, TopicId, millis};
 use crate::broker::dispatch::Call;
 use crate::broker::fetch_plan::{FetchPlan, FetchPosition, PartitionKey, PlannedPartition};
 use crate::broker::fetch_sessions::SessionRequest;
@@ -40,8 +40,9 @@ use crate::broker::partition::Partition;
 use crate::broker::quotas::RequestQuota;
 use crate::broker::reply::Reply;
 use crate::net::ListenerName;
-use crate::wire::Records;
+use crate::os::steady_ms;
 use crate::wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, PartitionData};
+use crate::wire::{Fields as _, Records};
 
 /// Fetches of more partitions take milliseconds, and are served in the pool for heavy requests.
 const MANY_PARTITIONS: usize = 500;
@@ -101,8 +102,11 @@ struct FetchedPartition {
 }
 
 pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
+    if call.origin.is_for_controller {
+        return super::quorum_api::fetch(call);
+    }
     let Call { node, version, request, origin, quota, .. } = call;
-    let follower = follower(&node, &request);
+    let follower = follower(&request);
     if let Some(quota) = quota.as_ref().filter(|_| follower.is_some()) {
         quota.exempt();
     }
@@ -110,7 +114,7 @@ pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
     let max_bytes =
         usize::try_from(request.max_bytes).unwrap_or(0).min(node.config.fetch_max_bytes);
     let max_bytes = quota.as_ref().map_or(max_bytes, |quota| max_bytes.min(quota.most_fetched()));
-    let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
+    let wait = millis(request.max_wait_ms);
     let now = Instant::now();
     let access = FetchAccess::new(&node, &origin, version, follower.is_some());
     let options = FetchOptions {
@@ -129,10 +133,7 @@ pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
     let mut plan = match plan(&node, version, &request, now.into_std()) {
         Ok(plan) => plan,
         Err(code) => {
-            return Reply::ready(FetchResponse {
-                error_code: code.to_wire(),
-                ..Default::default()
-            });
+            return Reply::ready(FetchResponse::failed(code));
         }
     };
     let many = plan.partitions.len() > MANY_PARTITIONS;
@@ -148,13 +149,13 @@ pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
     if many && !origin.offloaded { Reply::Offload(Box::new(serve)) } else { serve() }
 }
 
-fn follower(node: &Node, request: &FetchRequest) -> Option<Follower> {
+fn follower(request: &FetchRequest) -> Option<Follower> {
     let state = &request.replica_state;
     let (id, broker_epoch) = match request.replica_id {
         ..0 => (state.replica_id, state.replica_epoch),
         id => (id, -1),
     };
-    (id >= 0).then(|| Follower { id, broker_epoch, at_ms: node.partitions.replication.now_ms() })
+    (id >= 0).then(|| Follower { id, broker_epoch, at_ms: steady_ms() })
 }
 
 /// Whether to respond at once. An unknown partition is no reason for that if there are others: a

@@ -49,7 +49,7 @@ pub async fn park(
             }
         }
         is_first_look = false;
-        let is_late = Instant::now() >= options.deadline || node.stopping.is_cancelled();
+        let is_late = Instant::now() >= options.deadline || node.tasks.is_stopping();
         if is_late || has_changes || is_deleted || total >= options.min_bytes {
             let (fetched, first) = collect_all(&node, &mut plan, &options).await;
             if !first.is_empty() && !unreadable {
@@ -67,7 +67,7 @@ pub async fn park(
                 indexes = node.fetch_sessions.add_changed(&mut plan, woken_by);
             }
             () = tokio::time::sleep_until(options.deadline) => {}
-            () = node.stopping.cancelled() => {}
+            () = node.tasks.stopping() => {}
         }
     }
 }
@@ -86,7 +86,7 @@ async fn collect_all(
         let collected = collect(&for_all, &mut planned, &options);
         (planned, collected)
     };
-    let Some((watched, collected)) = node.heavy_pool.run(collect).await else {
+    let Some((watched, collected)) = node.server.heavy_pool.run(collect).await else {
         return Default::default();
     };
     *plan = watched;

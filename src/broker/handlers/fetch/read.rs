@@ -11,7 +11,7 @@ use crate::broker::handlers::common::partition_lookup;
 use crate::broker::node::Node;
 use crate::broker::partition::Partition;
 use crate::log::{AbortedTxn, LogSlice, Read};
-use crate::replica::{Replica, ReplicaFetch, Role};
+use crate::replica::{Reader, Replica, ReplicaFetch, Role};
 use crate::wire::Records;
 use crate::wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
 
@@ -76,26 +76,16 @@ pub fn read(
     let index = partition.id.partition.get();
     // Under this lock the epoch does not change any more.
     let mut replica = partition.replica();
-    partition_lookup::check_epoch(partition, position.leader_epoch)?;
     if partition.is_deleted() {
         return Err(options.unknown().into());
     }
     let is_follower = options.follower.is_some();
-    match (replica.leader(), &options.follower) {
-        // The leader may not know the replica yet. As in Kafka, the error makes it retry.
-        (Some(leader), Some(follower)) if !leader.has_follower(follower.id) => {
-            return Err(match position.leader_epoch {
-                ..=-1 => ErrorCode::NotLeaderOrFollower.into(),
-                _ => ErrorCode::UnknownLeaderEpoch.into(),
-            });
-        }
-        // Newer consumers may read from followers (KIP-392).
-        (None, None) if options.version >= FOLLOWERS_SERVE_FROM => {}
-        (Some(_), _) => {}
-        // An elected replica compares its log with this one before it leads.
-        (None, Some(elected)) if is_elected(&replica, elected.id, position) => {}
-        (None, _) => return Err(ErrorCode::NotLeaderOrFollower.into()),
-    }
+    let reader = match options.follower {
+        Some(follower) => Reader::Follower(follower.id),
+        None if options.version >= FOLLOWERS_SERVE_FROM => Reader::Consumer,
+        None => Reader::OldConsumer,
+    };
+    replica.check_reader(reader, position.leader_epoch)?;
     let log = &replica.log;
     let (high_watermark, stable) = (log.high_watermark(), log.last_stable_offset());
     let mut data = PartitionData {
@@ -182,12 +172,6 @@ pub fn read(
             Err(error.code().into())
         }
     }
-}
-
-/// Whether a replica follows this broker in the epoch of the fetch.
-fn is_elected(replica: &Replica, broker: i32, position: &FetchPosition) -> bool {
-    matches!(replica.role(), Role::Follower { leader, epoch, .. }
-        if *leader == broker && epoch.get() == position.leader_epoch)
 }
 
 /// Whether a follower at the end of the log is in sync, and all records are committed.

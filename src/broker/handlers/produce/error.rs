@@ -1,7 +1,7 @@
 //! The reasons for refusing a batch, and the responses that they lead to.
 
 use crate::base::{ErrorCode, with_causes};
-use crate::broker::txns::Refusal;
+use crate::broker::leadership::TxnRefusal;
 use crate::record::{BatchError, InvalidBatch, RecompressError};
 use crate::replica::AppendError;
 use crate::wire::produce::{BatchIndexAndErrorMessage, PartitionProduceResponse};
@@ -22,7 +22,7 @@ pub enum ProduceError {
     #[error(transparent)]
     Append(#[from] AppendError),
     #[error("{1}")]
-    Transaction(ErrorCode, Refusal),
+    Transaction(ErrorCode, TxnRefusal),
     /// Not for clients: the request is served again in the pool for heavy requests.
     #[error("too much work for a network thread")]
     TooHeavy,

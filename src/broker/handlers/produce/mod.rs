@@ -11,6 +11,7 @@
 //! Only the flush (`flush.messages`) happens later.
 
 mod error;
+mod guard;
 mod transaction;
 mod validation;
 
@@ -29,15 +30,14 @@ use self::transaction::{
 use self::validation::{one_batch, validate};
 use super::common::leader_hints::LeaderHints;
 use super::common::partition_lookup;
-use crate::base::{ErrorCode, Millis, PartitionIndex, TopicPartition};
+use crate::base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
 use crate::broker::dispatch::Call;
+use crate::broker::leadership::{TxnRefusal, begin_verification};
 use crate::broker::node::Node;
 use crate::broker::partition::Partition;
 use crate::broker::partitions::{Appended, TopicLogs};
 use crate::broker::reply::Reply;
-use crate::broker::txns::{
-    Admission, InTransaction, PendingAdmission, Refusal, begin_verification,
-};
+use crate::broker::txns::{Admission, InTransaction, PendingAdmission};
 use crate::broker::unacknowledged::Unacknowledged;
 use crate::log::{Verification, VerificationGuard};
 use crate::net::ListenerName;
@@ -155,7 +155,7 @@ impl Work {
             listener: origin.listener,
             version,
             acks: request.acks,
-            timeout: Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0)),
+            timeout: millis(request.timeout_ms),
             transaction: request.transactional_id,
             added: AddedPartitions::default(),
             asked: Cell::default(),
@@ -320,13 +320,13 @@ impl Work {
             producer: ProducerIdAndEpoch { id: header.producer_id, epoch: header.producer_epoch },
             version: transaction_version(self.version),
         };
-        let refused = |refusal: Refusal| {
+        let refused = |refusal: TxnRefusal| {
             ProduceError::Transaction(error_for_version(&refusal, self.version), refusal)
         };
         let guard = match self.answered.take() {
             Some((guard, answer)) => {
                 self.added.set(&transaction, answer);
-                answer.map_err(|code| refused(Refusal::Coordinator(code)))?;
+                answer.map_err(|code| refused(TxnRefusal::Coordinator(code)))?;
                 Some(guard)
             }
             None => self.verify(partition, batch, &transaction, refused)?,
@@ -342,7 +342,7 @@ impl Work {
         partition: &Partition,
         batch: &Batch,
         transaction: &InTransaction,
-        refused: impl Fn(Refusal) -> ProduceError,
+        refused: impl Fn(TxnRefusal) -> ProduceError,
     ) -> Result<Option<VerificationGuard>, ProduceError> {
         let bumps_epoch = transaction.version >= TxnVersion::V2;
         let verification = begin_verification(partition, batch, bumps_epoch).map_err(&refused)?;
@@ -362,7 +362,7 @@ impl Work {
             }
         };
         self.added.set(transaction, answer);
-        answer.map_err(|code| refused(Refusal::Coordinator(code)))?;
+        answer.map_err(|code| refused(TxnRefusal::Coordinator(code)))?;
         Ok(Some(guard))
     }
 

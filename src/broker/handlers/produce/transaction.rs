@@ -5,7 +5,8 @@
 use std::cell::Cell;
 
 use crate::base::{ErrorCode, TopicPartition};
-use crate::broker::txns::{InTransaction, Refusal};
+use crate::broker::leadership::TxnRefusal;
+use crate::broker::txns::InTransaction;
 use crate::txn::{ProducerIdAndEpoch, TxnVersion};
 
 /// The coordinator's answer to adding all of a request's partitions to their transaction, cached for
@@ -47,8 +48,8 @@ pub fn partitions_to_add(
 
 /// Translates an error code for a producer of this version. Errors of the coordinator that the
 /// producer would not retry become one that it does.
-pub fn error_for_version(refusal: &Refusal, version: i16) -> ErrorCode {
-    let Refusal::Coordinator(code) = refusal else { return refusal.code() };
+pub fn error_for_version(refusal: &TxnRefusal, version: i16) -> ErrorCode {
+    let TxnRefusal::Coordinator(code) = refusal else { return refusal.code() };
     match code {
         ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
         ErrorCode::TransactionAbortable if version < 11 => ErrorCode::InvalidTxnState,
@@ -68,7 +69,7 @@ mod tests {
     #[test]
     fn coordinator_errors_fit_the_request_version() {
         let error_for_version =
-            |code, version| error_for_version(&Refusal::Coordinator(code), version);
+            |code, version| error_for_version(&TxnRefusal::Coordinator(code), version);
         use ErrorCode::*;
         assert_eq!(error_for_version(TransactionAbortable, 10), InvalidTxnState);
         assert_eq!(error_for_version(TransactionAbortable, 11), TransactionAbortable);

@@ -6,7 +6,7 @@ use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use klog::broker::{Broker, Loggers, SERVED};
+use klog::broker::{APIS, Broker, Loggers};
 use klog::config::{BrokerConfig, Listener};
 use klog::os::Os;
 
@@ -61,7 +61,7 @@ fn broker() -> SocketAddr {
 fn requests(mut data: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     while let [which, version, length, rest @ ..] = data {
-        let served = &SERVED[usize::from(*which) % SERVED.len()];
+        let served = &APIS[usize::from(*which) % APIS.len()];
         let version = served.min + i16::from(*version) % (served.max - served.min + 1);
         let (body, after) = rest.split_at(usize::from(*length).min(rest.len()));
         let mut frame = Vec::new();

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use klog::auth::{Operation, ResourceType};
 use klog::base::TopicId;
-use klog::broker::{RIGHTS, Right};
+use klog::broker::{APIS, Right};
 use klog::wire::allocate_producer_ids::AllocateProducerIdsRequest;
 use klog::wire::alter_partition::AlterPartitionRequest;
 use klog::wire::broker_heartbeat::BrokerHeartbeatRequest;
@@ -208,7 +208,7 @@ fn answer<R: Request>(
 fn each_right_alone_allows_the_same_as_in_apache_kafka() {
     let (klog, kafka) = (Broker::klog(None, &SETTINGS), Broker::kafka_with(&SETTINGS));
     let (mut klog, mut kafka) = (Side::new(klog.address()), Side::new(kafka.address()));
-    let rights: BTreeSet<Right> = RIGHTS.iter().flat_map(|(_, rights)| *rights).copied().collect();
+    let rights: BTreeSet<Right> = APIS.iter().flat_map(|api| api.rights).copied().collect();
     let rounds = std::iter::once(None).chain(rights.into_iter().map(Some));
     let mut different = String::new();
     for (round, right) in rounds.enumerate() {

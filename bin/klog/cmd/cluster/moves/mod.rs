@@ -28,7 +28,7 @@ use crate::values;
 /// Options of all these commands.
 #[derive(clap::Args, Debug)]
 struct MoveOptions {
-    /// Copy at most so many bytes per second, from and to each node: 10MB, 64MiB
+    /// Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB
     ///
     /// The limit applies until all of the partitions have moved. In-sync replicas have no limit.
     #[arg(long, value_name = "SIZE", value_parser = rate)]

@@ -1,0 +1,302 @@
+//! Decides whether a controller without metadata founds a cluster or joins one. klog has no format
+//! step, so an empty directory may be a new node or one that has lost its disk.
+//!
+//! - Beside other controllers, the node joins as soon as one of them belongs to a cluster. It founds
+//!   one only when all of them say that they are empty.
+//! - Without any, it listens first: the nodes of a cluster keep calling a controller that they miss.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+
+use super::lobby::{Called, Lobby};
+use super::quorum_place::QuorumMembership;
+use crate::base::{Protection, TopicId, millis};
+use crate::broker::authentication::SaslListeners;
+use crate::broker::waiting::Waiting;
+use crate::config::{BrokerConfig, Listener as Address};
+use crate::log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
+use crate::log::{MetaPropertiesFile, partition_of, read_meta_properties};
+use crate::net::{Listener, is_local_host};
+use crate::os::Os;
+use crate::quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
+
+/// The pause between two questions to the other controllers grows by the first value, up to the second.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+/// A quorum that has a majority elects a leader within so many of its fetch timeouts.
+const ELECTION: u32 = 5;
+
+/// The reason why a node does not take its place in a cluster.
+#[derive(Debug, thiserror::Error)]
+pub enum IdentityError {
+    #[error(
+        "{folder} has no metadata, but node {by} of cluster {cluster_id} takes this address for one of its controllers", folder = folder.display()
+    )]
+    Called { folder: PathBuf, by: i32, cluster_id: String },
+    #[error(
+        "controller.quorum.bootstrap.servers names another controller, {0}, but this node has no open listener for controllers"
+    )]
+    NoListener(String),
+    #[error(
+        "{folder} belongs to cluster {own}, but the node at {address} to another cluster, {other}", folder = folder.display()
+    )]
+    OtherCluster { folder: PathBuf, own: String, address: String, other: String },
+    #[error(
+        "the controllers do not know {partitions} of the partitions in {folder}: they have lost their metadata", folder = folder.display()
+    )]
+    Unknown {
+        folder: PathBuf,
+        partitions: usize,
+        /// The file that shows the loss, if the controllers know this node.
+        memory: Option<PathBuf>,
+    },
+}
+
+/// The directories of a controller without metadata.
+struct Blank {
+    /// From `meta.properties`.
+    cluster_id: Option<String>,
+    has_partitions: bool,
+    /// An earlier start has decided to join.
+    is_rejoining: bool,
+}
+
+impl Blank {
+    /// `None` if the directory has metadata or was formatted, or if opening it will report an error.
+    fn find(config: &BrokerConfig, os: &Os, has_others: bool) -> Option<Blank> {
+        let (disk, home) = (&*os.disk, config.metadata_dir());
+        has_no_metadata(disk, home).then_some(())?;
+        let mut cluster_id = None;
+        let mut has_partitions = false;
+        for dir in config.log_dirs.iter().map(PathBuf::as_path).chain([home]) {
+            match read_meta_properties(disk, dir) {
+                Ok(MetaPropertiesFile::Read(found)) => cluster_id = Some(found.cluster_id),
+                // The metadata of the first node come from ZooKeeper.
+                Ok(MetaPropertiesFile::ZooKeeper(_)) if !has_others => return None,
+                _ => {}
+            }
+            let names = disk.list(dir).unwrap_or_default();
+            let mut partitions = names.iter().filter_map(|entry| partition_of(&entry.name));
+            has_partitions |= partitions.any(|partition| partition != metadata_partition());
+        }
+        let names = disk.list(home).unwrap_or_default();
+        let has = |name: &str| names.iter().any(|entry| entry.name == name);
+        let was_removed = has(RECOVERY_POINT_CHECKPOINT) && !has(&metadata_partition().to_string());
+        let is_formatted = cluster_id.is_some() && has(BOOTSTRAP_CHECKPOINT) && !was_removed;
+        let is_rejoining = is_rejoining(disk, home);
+        (is_rejoining || !is_formatted).then_some(Blank {
+            cluster_id,
+            has_partitions,
+            is_rejoining,
+        })
+    }
+
+    fn says(&self) -> Heard {
+        match &self.cluster_id {
+            Some(id) if self.is_rejoining => Heard::Member(id.clone()),
+            _ if self.has_partitions => Heard::Nothing(String::new()),
+            id => Heard::Empty(id.clone()),
+        }
+    }
+}
+
+/// The part of a node in the founding of a cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Part {
+    /// The node draws the cluster's id.
+    First,
+    /// The node takes the id from the first founder.
+    Founder,
+    /// The node joins once the cluster is there.
+    None,
+}
+
+impl QuorumMembership {
+    /// Finds out how this node comes to its quorum. Returns the id of the cluster, if others have
+    /// told it. Changes no file.
+    ///
+    /// # Errors
+    /// The node would found a second cluster beside one that exists.
+    pub async fn arrive(
+        &mut self,
+        config: &BrokerConfig,
+        os: &Os,
+        listeners: (&[Arc<Listener>], &SaslListeners),
+        waiting: &Waiting,
+    ) -> Result<Option<String>, IdentityError> {
+        if self.endpoint.is_none() && config.quorum.servers.is_empty() {
+            return Ok(None);
+        }
+        let Some(blank) = Blank::find(config, os, self.has_others()) else { return Ok(None) };
+        if self.endpoint.is_none() {
+            return require_no_other(config).await.map(|()| None);
+        }
+        let timeout = millis(config.quorum.fetch_ms);
+        // A leader gives up after this time without a majority.
+        let outdated_at = Instant::now() + timeout * 3 / 2;
+        let mut lobby = Lobby::open(config, os, listeners, blank.says());
+        let (arrival, cluster_id) = match self.has_others() {
+            true => self.ask_others(config, &blank, waiting).await,
+            false if Protection::Listening.is_off() => (Arrival::Founds, None),
+            false => self.listen(config, &mut lobby, timeout, waiting).await?,
+        };
+        // With its earlier disk, this voter may have helped to replace a leader that does not know it
+        // yet. That leader's log is outdated, and must not pass for the quorum's.
+        let is_voter = config.quorum.voters.iter().any(|(id, ..)| *id == config.node_id);
+        if arrival == Arrival::Rejoins && (is_voter || blank.cluster_id.is_some()) {
+            sleep_until(outdated_at).await;
+        }
+        waiting.end();
+        self.arrival = arrival;
+        let draws = arrival == Arrival::Founds && self.has_others();
+        Ok(cluster_id.or_else(|| draws.then(|| TopicId(os.random_id()).to_string())))
+    }
+
+    async fn ask_others(
+        &self,
+        config: &BrokerConfig,
+        blank: &Blank,
+        waiting: &Waiting,
+    ) -> (Arrival, Option<String>) {
+        if blank.is_rejoining && blank.cluster_id.is_some() {
+            return (Arrival::Rejoins, blank.cluster_id.clone());
+        }
+        let voters = || config.quorum.voters.iter().map(|(id, ..)| *id);
+        let part = match voters().min() {
+            Some(lowest) if lowest == config.node_id => Part::First,
+            Some(_) if voters().any(|id| id == config.node_id) => Part::Founder,
+            None if self.is_listed_first && config.quorum.auto_join => Part::First,
+            _ => Part::None,
+        };
+        let what = match part {
+            Part::None => "this node has no metadata, and waits for a controller of its cluster",
+            Part::First | Part::Founder => {
+                "this node has no metadata, and waits until one controller has them or all are empty"
+            }
+        };
+        let (others, mut pause) = (self.addresses(), Duration::ZERO);
+        loop {
+            let answers = survey(&others, &self.connection).await;
+            let heard: Vec<&Heard> = answers.iter().map(|(_, heard)| heard).collect();
+            if let Some(decided) = decide(part, blank.cluster_id.as_deref(), &heard) {
+                return decided;
+            }
+            waiting.note(what, &answers, blank.cluster_id.as_deref());
+            pause = (pause + PAUSES.0).min(PAUSES.1);
+            sleep(pause).await;
+        }
+    }
+
+    /// A leader calls a silent voter twice in a fetch `timeout`, and other nodes more often.
+    async fn listen(
+        &mut self,
+        config: &BrokerConfig,
+        lobby: &mut Lobby,
+        timeout: Duration,
+        waiting: &Waiting,
+    ) -> Result<(Arrival, Option<String>), IdentityError> {
+        let (mut until, mut first) = (Instant::now() + timeout * 5 / 4, None);
+        while let Ok(Some(called)) = timeout_at(until, lobby.calls.recv()).await {
+            if let Some(leader) = called.leader {
+                tracing::warn!(
+                    "this node has no metadata, but is a controller of cluster {}: joining it again",
+                    called.cluster_id
+                );
+                self.rejoin_at(leader);
+                return Ok((Arrival::Rejoins, Some(called.cluster_id)));
+            }
+            if first.is_none() {
+                let what = format!("waiting for the active controller of {}", called.cluster_id);
+                waiting.note(&what, &[], None);
+                (until, first) = (Instant::now() + timeout * ELECTION, Some(called));
+            }
+        }
+        match first {
+            None => Ok((Arrival::Founds, None)),
+            Some(Called { by, cluster_id, .. }) => {
+                Err(IdentityError::Called { folder: config.metadata_dir().into(), by, cluster_id })
+            }
+        }
+    }
+
+    /// Refuses a node that is its own quorum if a configured controller belongs to another cluster.
+    ///
+    /// # Errors
+    /// `OtherCluster`.
+    pub async fn require_same_cluster(
+        &self,
+        config: &BrokerConfig,
+        own: &str,
+    ) -> Result<(), IdentityError> {
+        for (address, heard) in survey(&self.addresses(), &self.connection).await {
+            if let Heard::Member(other) = heard
+                && other != own
+            {
+                let (folder, own) = (config.metadata_dir().into(), own.to_owned());
+                return Err(IdentityError::OtherCluster { folder, own, address, other });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Decides on the answers of all other controllers; `None`: ask again. `own` is the cluster id in this
+/// node's directory.
+fn decide(part: Part, own: Option<&str>, heard: &[&Heard]) -> Option<(Arrival, Option<String>)> {
+    let members = heard.iter().filter(|heard| matches!(heard, Heard::Member(_)));
+    let mut clusters = members.filter_map(|member| member.cluster_id());
+    if let Some(id) = clusters.next() {
+        // Between two clusters, the operator has to choose.
+        return clusters.all(|other| other == id).then(|| (Arrival::Rejoins, Some(id.to_owned())));
+    }
+    let are_all_empty = heard.iter().all(|heard| matches!(heard, Heard::Empty(_)));
+    if part == Part::None || !are_all_empty && !Protection::Founding.is_off() {
+        return None;
+    }
+    let agreed = heard.iter().find_map(|heard| heard.cluster_id()).or(own);
+    (agreed.is_some() || part == Part::First).then(|| (Arrival::Founds, agreed.map(str::to_owned)))
+}
+
+/// Kafka's file for a single node names the node's own listener as the only bootstrap server.
+async fn require_no_other(config: &BrokerConfig) -> Result<(), IdentityError> {
+    let own_ports = &config.quorum.closed_ports;
+    for (host, port) in &config.quorum.servers {
+        if !own_ports.is_empty() && !own_ports.contains(port)
+            || is_local_host(host).await == Some(false)
+        {
+            return Err(IdentityError::NoListener(Address::plaintext(host, *port).address()));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn decided(part: Part, heard: &[Heard]) -> Option<(Arrival, Option<String>)> {
+        decide(part, None, &heard.iter().collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn cluster_is_founded_only_when_all_are_empty() {
+        let (empty, silent) = (Heard::Empty(None), Heard::Nothing("refused".into()));
+        assert_eq!(decided(Part::First, &[empty.clone(), silent]), None);
+        let all = [empty.clone(), empty.clone()];
+        assert_eq!(decided(Part::First, &all), Some((Arrival::Founds, None)));
+        assert_eq!(decided(Part::Founder, &all), None, "the first one draws the id");
+        let drawn = [Heard::Empty(Some("id".into())), empty];
+        assert_eq!(decided(Part::Founder, &drawn), Some((Arrival::Founds, Some("id".into()))));
+        assert_eq!(decided(Part::None, &drawn), None);
+    }
+
+    #[test]
+    fn one_member_is_enough_to_join_its_cluster() {
+        let member = |id: &str| Heard::Member(id.into());
+        let joined = decided(Part::First, &[Heard::Empty(None), member("id")]);
+        assert_eq!(joined, Some((Arrival::Rejoins, Some("id".into()))));
+        assert_eq!(decided(Part::First, &[member("id"), member("other")]), None);
+    }
+}

@@ -1,0 +1,58 @@
+//! Registers this controller with the active one (KIP-919).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Controller;
+use crate::meta::{BROKER_FEATURES, ClusterCommand};
+use crate::quorum::MetadataStore;
+use crate::wire::controller_registration::{ControllerRegistrationRequest, Feature, Listener};
+
+/// The pause between two attempts.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Keeps this controller registered. The registration can get lost: another process may have taken the
+/// node's id, or a tool may have removed it.
+pub async fn keep(controller: Arc<Controller>) {
+    let registration = registration(&controller);
+    let mut changes = controller.store.changes();
+    let is_registered = || {
+        let image = controller.store.image();
+        let known = image.controller(registration.controller_id);
+        !image.registers_controllers()
+            || known.is_some_and(|it| it.incarnation_id == registration.incarnation_id)
+    };
+    while changes.wait_for(|_| !is_registered()).await.is_ok() {
+        let command = ClusterCommand::RegisterController(registration.clone());
+        if let Err(error) = controller.submit(command).await {
+            tracing::debug!(%error, "cannot register this controller; retrying");
+        }
+        // The registration takes effect here once this node has its record.
+        let registered = changes.wait_for(|_| is_registered());
+        let _ = tokio::time::timeout(RETRY_PAUSE, registered).await;
+    }
+}
+
+fn registration(controller: &Controller) -> ControllerRegistrationRequest {
+    let own = &controller.endpoint;
+    let listener = Listener {
+        name: own.name.clone(),
+        host: own.host.clone(),
+        port: own.port,
+        security_protocol: own.security_protocol,
+        ..Default::default()
+    };
+    let feature = |(name, min, max): &(&str, i16, i16)| Feature {
+        name: (*name).into(),
+        min_supported_version: *min,
+        max_supported_version: *max,
+        ..Default::default()
+    };
+    ControllerRegistrationRequest {
+        controller_id: controller.store.node(),
+        incarnation_id: controller.store.new_id(),
+        listeners: vec![listener],
+        features: BROKER_FEATURES.iter().map(feature).collect(),
+        ..Default::default()
+    }
+}

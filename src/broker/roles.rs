@@ -1,0 +1,135 @@
+//! Opens the metadata and the log directories of a starting node, and registers its broker: one
+//! function for a node that is only a broker, and one for a node with a controller.
+
+use std::sync::Arc;
+
+use super::authentication::SaslListeners;
+use super::cluster::{self, Registered, last_broker_epoch, observe};
+use super::log_dirs::{self, OpenedDirs};
+use super::node_links::NodeLinks;
+use super::own_broker::register_own;
+use super::partitions::HighWatermarks;
+use super::quorum_place::QuorumMembership;
+use super::sockets::Sockets;
+use super::start_error::StartError;
+use super::waiting::Waiting;
+use super::{endpoints, takeover};
+use crate::base::{TopicId, with_causes};
+use crate::config::{BrokerConfig, ClusterConfig, Topology};
+use crate::log::LogDir;
+use crate::os::Os;
+use crate::quorum::{ControllerStore, MetadataStore};
+
+/// The broker epoch before the registration.
+pub const UNREGISTERED: i64 = -1;
+
+pub const NO_LEADER: &str =
+    "waiting for the active controller, which needs a majority of the quorum, to accept this node";
+
+pub struct Starting<'a> {
+    pub config: &'a Arc<BrokerConfig>,
+    pub os: &'a Os,
+    pub sockets: &'a Sockets,
+    pub links: &'a NodeLinks,
+    pub waiting: &'a Waiting,
+}
+
+pub struct Opened {
+    pub dirs: OpenedDirs,
+    pub store: Arc<dyn MetadataStore>,
+    pub controller: Option<(Arc<ControllerStore>, QuorumMembership)>,
+    /// `None` unless the node is a broker of a cluster.
+    pub high_watermarks: Option<HighWatermarks>,
+    pub broker: Registered,
+    pub broker_epoch: i64,
+}
+
+impl Starting<'_> {
+    pub async fn open_as_broker(&self, cluster: &ClusterConfig) -> Result<Opened, StartError> {
+        let Starting { config, os, links, waiting, .. } = *self;
+        let controllers = (&*cluster.controllers, &links.controllers);
+        let observed = observe(config, os, cluster, links);
+        let observer = waiting.for_controllers((NO_LEADER, None), controllers, observed).await?;
+        let (shared, id) = ((config.clone(), os.clone()), observer.cluster_id().to_owned());
+        let dirs =
+            blocking(move || log_dirs::open(&shared.0, &shared.1, Some(&id), None, None)).await?;
+        log_dirs::require_known(&dirs, os, config.node_id, &*observer)?;
+        let opened = self.unregistered(dirs, observer.clone());
+        let broker_epoch =
+            cluster::register(config, &*observer, observer.controller(), &opened.broker).await?;
+        Ok(Opened { broker_epoch, ..opened })
+    }
+
+    /// The broker stays unregistered unless this controller leads at once: the quorum needs the
+    /// controller first.
+    pub async fn open_as_controller(&self, sasl: &SaslListeners) -> Result<Opened, StartError> {
+        let Starting { config, os, sockets, links, waiting } = *self;
+        let bound = sockets.controllers.first().and_then(|it| it.local_addr().ok());
+        let mut place = QuorumMembership::find(config, bound, links).await;
+        let joined = place.arrive(config, os, (&sockets.controllers, sasl), waiting).await?;
+        let old = match place.has_others() {
+            true => None,
+            false => takeover::require_stopped(takeover::find(config, os).await?)?,
+        };
+        let mut dirs = blocking({
+            let (config, os, place) = (config.clone(), os.clone(), place.clone());
+            move || log_dirs::open(&config, &os, joined.as_deref(), Some(&place), old)
+        })
+        .await?;
+        let store = Arc::new(dirs.store.take().expect("a controller has its own store"));
+        let leads = store.active_epoch().is_some();
+        if leads {
+            place.require_same_cluster(config, &dirs.cluster_id).await?;
+        }
+        let mut opened = self.unregistered(dirs, store.clone());
+        if leads && config.topology() != Topology::ControllerOnly {
+            opened.broker_epoch = register_own(config, &store, &opened.broker).await?;
+        }
+        Ok(Opened { controller: Some((store, place)), ..opened })
+    }
+
+    fn unregistered(&self, opened: OpenedDirs, store: Arc<dyn MetadataStore>) -> Opened {
+        let (os, dirs) = (self.os, &opened.dirs);
+        let is_in_cluster =
+            matches!(self.config.topology(), Topology::Combined | Topology::BrokerOnly);
+        let high_watermarks = is_in_cluster.then(|| HighWatermarks::read(&*os.disk, dirs));
+        let is_whole = opened.unopened_dirs.is_empty()
+            && high_watermarks.as_ref().is_none_or(HighWatermarks::has_all_logs);
+        let broker = Registered {
+            cluster_id: opened.cluster_id.clone(),
+            endpoints: endpoints::advertised(self.config, &self.sockets.addresses),
+            log_dirs: opened.dir_ids.clone(),
+            incarnation: TopicId(os.random_id()),
+            previous_epoch: if is_whole { last_broker_epoch(os, dirs) } else { UNREGISTERED },
+            was_killed: dirs.iter().any(|dir| dir.was_killed()),
+        };
+        // The mark of a clean stop is gone, and this process may be stopped while it waits.
+        if is_in_cluster && !broker.was_killed {
+            note_registration(os, dirs, broker.previous_epoch, false);
+        }
+        Opened {
+            dirs: opened,
+            store,
+            controller: None,
+            high_watermarks,
+            broker,
+            broker_epoch: UNREGISTERED,
+        }
+    }
+}
+
+/// Notes the broker epoch: if this process is killed, the next one still has all acknowledged records.
+pub fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool) {
+    let Some(boot_id) = os.boot_id() else { return };
+    for dir in dirs.iter().filter(|dir| !dir.is_offline()) {
+        if let Err(error) = dir.note_registration(&boot_id, epoch, serves) {
+            tracing::debug!(error = %with_causes(&error), "cannot note the broker epoch");
+        }
+    }
+}
+
+/// Runs `work` on the blocking pool. Its panic continues here.
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
+}

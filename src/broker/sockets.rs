@@ -1,0 +1,42 @@
+//! Binds the listeners of a node.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use super::listener_tls::{self, SecuredListener};
+use super::roles::blocking;
+use super::start_error::StartError;
+use crate::config::{BrokerConfig, Listener as Address, Topology};
+use crate::net::{BindError, ConnectionLimits, Listener};
+use crate::os::Os;
+
+pub struct Sockets {
+    pub clients: Vec<Arc<Listener>>,
+    pub controllers: Vec<Arc<Listener>>,
+    /// The first address of each listener for clients; on a node without a broker, for controllers.
+    pub addresses: Vec<SocketAddr>,
+    pub secured: Vec<SecuredListener>,
+    pub limits: Arc<ConnectionLimits>,
+}
+
+impl Sockets {
+    pub async fn bind(config: &Arc<BrokerConfig>, os: &Os) -> Result<Sockets, StartError> {
+        let limits = ConnectionLimits::new(config.max_connections, config.max_connections_per_ip);
+        let (shared, now) = (config.clone(), os.clock.now());
+        let secured = blocking(move || listener_tls::load(&shared, now)).await?;
+        let bind = |addresses: &[Address]| -> Result<Vec<Vec<Listener>>, BindError> {
+            let tls = |at: &Address| secured.iter().find(|it| it.name == at.name).map(|it| &it.tls);
+            addresses
+                .iter()
+                .map(|at| Listener::bind(at, tls(at), config.backlog, &limits))
+                .collect()
+        };
+        let (clients, controllers) = (bind(&config.listeners)?, bind(&config.controller_sockets)?);
+        let own =
+            if config.topology() == Topology::ControllerOnly { &controllers } else { &clients };
+        let addresses = own.iter().filter_map(|it| it.first()?.local_addr().ok()).collect();
+        let [clients, controllers] =
+            [clients, controllers].map(|it| it.into_iter().flatten().map(Arc::new).collect());
+        Ok(Sockets { clients, controllers, addresses, secured, limits })
+    }
+}

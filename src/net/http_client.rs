@@ -1,0 +1,144 @@
+//! Asks an HTTP server for one page. The answer is bounded in bytes and time; redirects are not
+//! followed, because the operator's settings name the only servers that klog asks.
+
+use std::future::poll_fn;
+use std::io;
+use std::pin::{Pin, pin};
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use hyper::body::{Body as _, Incoming};
+use hyper::client::conn::http1;
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
+use hyper::{Method, Request, StatusCode};
+use hyper_util::rt::TokioIo;
+use tokio::io::Join;
+use tokio::net::TcpStream;
+
+use super::HttpUrl;
+use crate::base::{Secret, with_causes};
+use crate::net::stream::{ReadHalf, WriteHalf};
+use crate::net::{SecurityError, Stream, Tls};
+
+/// The time for the whole exchange.
+const TIMEOUT: Duration = Duration::from_secs(10);
+const MAX_HEAD_BYTES: usize = 64 << 10;
+const MAX_BODY_BYTES: usize = 1 << 20;
+
+/// The answer to a request.
+#[derive(Debug)]
+pub struct HttpAnswer {
+    pub status: StatusCode,
+    pub body: Bytes,
+}
+
+/// Why there is no answer.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HttpError {
+    #[error("cannot connect: {0}")]
+    Unreachable(String),
+    /// TLS failed; another attempt would fail too.
+    #[error("{0}")]
+    Insecure(String),
+    #[error("no answer within {} s", TIMEOUT.as_secs())]
+    TimedOut,
+    #[error("the answer is longer than 1 MiB")]
+    TooLong,
+    #[error("the answer is not valid: {0}")]
+    Protocol(String),
+}
+
+/// A request for JSON.
+#[derive(Debug, Default)]
+pub struct HttpRequest {
+    pub method: Method,
+    /// The value of the header `Authorization`.
+    pub authorization: Option<Secret>,
+    /// The content type, and the content.
+    pub body: Option<(&'static str, String)>,
+}
+
+impl HttpRequest {
+    /// # Errors
+    /// Any [`HttpError`]. Every status is an answer.
+    pub async fn send(self, url: &HttpUrl, tls: &Tls) -> Result<HttpAnswer, HttpError> {
+        let answer = tokio::time::timeout(TIMEOUT, exchange(url, tls, self));
+        answer.await.unwrap_or(Err(HttpError::TimedOut))
+    }
+}
+
+async fn exchange(url: &HttpUrl, tls: &Tls, asked: HttpRequest) -> Result<HttpAnswer, HttpError> {
+    let stream = connect(url, tls).await?;
+    let invalid = |cause: hyper::Error| HttpError::Protocol(with_causes(&cause));
+    let (mut requests, connection) = http1::Builder::new()
+        .max_buf_size(MAX_HEAD_BYTES)
+        .handshake::<_, String>(TokioIo::new(stream))
+        .await
+        .map_err(invalid)?;
+    let request = request(url, asked)?;
+    let mut answered = pin!(async {
+        let response = requests.send_request(request).await.map_err(invalid)?;
+        let status = response.status();
+        Ok(HttpAnswer { status, body: read(response.into_body()).await? })
+    });
+    let (mut connection, mut is_open) = (pin!(connection), true);
+    loop {
+        tokio::select! {
+            biased;
+            answer = &mut answered => return answer,
+            // Its error, if there is one, is also that of the request.
+            _ = &mut connection, if is_open => is_open = false,
+        }
+    }
+}
+
+async fn connect(url: &HttpUrl, tls: &Tls) -> Result<Join<ReadHalf, WriteHalf>, HttpError> {
+    let unreachable = |cause: io::Error| HttpError::Unreachable(with_causes(&cause));
+    let stream = TcpStream::connect((&*url.host, url.port)).await.map_err(unreachable)?;
+    let stream = match url.is_secure() {
+        false => Stream::Plain(stream),
+        true => tls.connect(&url.host, stream).await.map_err(|cause| {
+            match SecurityError::within(&cause) {
+                // The errors of TLS know only connections to brokers.
+                Some(fault) => {
+                    let text = fault.to_string().replace("broker", "server");
+                    match fault.retriable() {
+                        true => HttpError::Unreachable(text),
+                        false => HttpError::Insecure(text),
+                    }
+                }
+                None => unreachable(cause),
+            }
+        })?,
+    };
+    let (read, write) = stream.into_split();
+    Ok(tokio::io::join(read, write))
+}
+
+fn request(url: &HttpUrl, asked: HttpRequest) -> Result<Request<String>, HttpError> {
+    let path = url.uri.path_and_query().map_or("/", |path| path.as_str());
+    let host = url.uri.authority().map_or("", |authority| authority.as_str());
+    let mut request = Request::builder().method(asked.method).uri(path);
+    request = request.header(HOST, host).header(ACCEPT, "application/json");
+    if let Some(authorization) = &asked.authorization {
+        request = request.header(AUTHORIZATION, authorization.expose());
+    }
+    let request = match asked.body {
+        None => request.body(String::new()),
+        Some((content_type, content)) => request.header(CONTENT_TYPE, content_type).body(content),
+    };
+    request.map_err(|_| HttpError::Protocol("the request has invalid characters".to_owned()))
+}
+
+async fn read(mut body: Incoming) -> Result<Bytes, HttpError> {
+    let mut all = BytesMut::new();
+    while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
+        let frame = frame.map_err(|cause| HttpError::Protocol(with_causes(&cause)))?;
+        let Ok(data) = frame.into_data() else { continue };
+        if all.len() + data.len() > MAX_BODY_BYTES {
+            return Err(HttpError::TooLong);
+        }
+        all.extend_from_slice(&data);
+    }
+    Ok(all.freeze())
+}

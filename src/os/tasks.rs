@@ -1,0 +1,62 @@
+//! The background tasks of a node. They end together, and the node can wait for their end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// A set of tasks. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Tasks {
+    stopping: CancellationToken,
+    running: TaskTracker,
+}
+
+impl Tasks {
+    /// Runs a task until it ends or the node stops. It may be dropped at any `.await`.
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.running.spawn(self.stopping.clone().run_until_cancelled_owned(task));
+    }
+
+    /// Runs `work` on the blocking pool, to its end even if the caller stops waiting. `None` after
+    /// a panic, which is logged.
+    pub fn blocking<T: Send + 'static, W: FnOnce() -> T + Send + 'static>(
+        &self,
+        work: W,
+    ) -> impl Future<Output = Option<T>> + use<T, W> {
+        let task = self.running.spawn_blocking(work);
+        async { task.await.inspect_err(|error| tracing::error!(%error, "bug: a task failed")).ok() }
+    }
+
+    /// Runs `work` on the blocking pool again and again, each time after a pause.
+    pub fn every(&self, pause: Duration, work: impl Fn() + Send + Sync + 'static) {
+        let (tasks, work) = (self.clone(), Arc::new(work));
+        self.spawn(async move {
+            loop {
+                tokio::time::sleep(pause).await;
+                let work = work.clone();
+                tasks.blocking(move || work()).await;
+            }
+        });
+    }
+
+    pub fn stop(&self) {
+        self.stopping.cancel();
+        self.running.close();
+    }
+
+    pub fn is_stopping(&self) -> bool {
+        self.stopping.is_cancelled()
+    }
+
+    /// Waits for [`Tasks::stop`].
+    pub async fn stopping(&self) {
+        self.stopping.cancelled().await;
+    }
+
+    /// Waits until all tasks have ended after [`Tasks::stop`].
+    pub async fn ended(&self) {
+        self.running.wait().await;
+    }
+}

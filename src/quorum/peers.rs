@@ -1,0 +1,182 @@
+//! Requests to the other nodes of the quorum: a connection for each address, with one request at a
+//! time.
+
+use std::collections::HashMap;
+use std::sync::{Arc, mpsc};
+
+use tokio::runtime::Handle;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+
+use crate::base::host_port;
+use crate::net::{ConnectionError, ConnectionSettings, Link, RequestConnection};
+use crate::raft::{
+    Address, Body, Failure, QuorumApi, QuorumIdentity, Request, RequestId, Response, Vote,
+};
+use crate::wire::add_raft_voter::AddRaftVoterRequest;
+use crate::wire::api_versions::ApiVersionsRequest;
+use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;
+use crate::wire::end_quorum_epoch::EndQuorumEpochRequest;
+use crate::wire::fetch::FetchRequest;
+use crate::wire::fetch_snapshot::FetchSnapshotRequest;
+use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
+use crate::wire::update_raft_voter::UpdateRaftVoterRequest;
+use crate::wire::vote::VoteRequest;
+
+/// The first version of Vote with pre-votes (KIP-996).
+const PRE_VOTE: i16 = 2;
+
+type Queue = UnboundedSender<(RequestId, Request)>;
+
+/// News from another node.
+pub enum PeerEvent {
+    Answered(RequestId, Result<Response, Failure>),
+    /// No connection to this address can be opened.
+    Unreachable(Address),
+}
+
+type Inbox = Arc<dyn Fn(PeerEvent) + Send + Sync>;
+
+pub struct Peers {
+    /// `None` outside of a runtime: a node that is alone sends nothing.
+    runtime: Option<Handle>,
+    inbox: Inbox,
+    settings: ConnectionSettings,
+    identity: Arc<QuorumIdentity>,
+    queues: HashMap<Address, Queue>,
+}
+
+impl Peers {
+    pub fn new(
+        inbox: impl Fn(PeerEvent) + Send + Sync + 'static,
+        settings: ConnectionSettings,
+        identity: QuorumIdentity,
+    ) -> Peers {
+        let (runtime, inbox) = (Handle::try_current().ok(), Arc::new(inbox));
+        Peers { runtime, inbox, settings, identity: Arc::new(identity), queues: HashMap::new() }
+    }
+
+    /// Sends a request. An unanswered one to the same address is given up.
+    pub fn send(&mut self, id: RequestId, address: Address, request: Request) {
+        let Some(runtime) = &self.runtime else { return };
+        let queue = self.queues.entry(address).or_insert_with_key(|address| {
+            let (queue, requests) = unbounded_channel();
+            let peer = Peer {
+                address: address.clone(),
+                inbox: self.inbox.clone(),
+                link: Link::new(self.settings.clone()),
+                identity: self.identity.clone(),
+            };
+            runtime.spawn(peer.run(requests));
+            queue
+        });
+        let _ = queue.send((id, request)); // its task ends with the runtime only
+    }
+}
+
+/// Another node, by its address.
+struct Peer {
+    address: Address,
+    inbox: Inbox,
+    link: Link,
+    identity: Arc<QuorumIdentity>,
+}
+
+impl Peer {
+    async fn run(self, mut requests: UnboundedReceiver<(RequestId, Request)>) {
+        let mut next = requests.recv().await;
+        while let Some((id, request)) = next {
+            let response = tokio::select! {
+                response = self.ask(&request) => response,
+                newer = requests.recv() => {
+                    self.link.close().await;
+                    next = newer;
+                    continue;
+                }
+            };
+            (self.inbox)(PeerEvent::Answered(id, response));
+            next = requests.recv().await;
+        }
+    }
+
+    async fn ask(&self, request: &Request) -> Result<Response, Failure> {
+        let address = host_port(&self.address.host, self.address.port);
+        let connection = self.link.to(&address).await.map_err(|error| {
+            tracing::debug!(%error, "cannot reach a controller");
+            (self.inbox)(PeerEvent::Unreachable(self.address.clone()));
+            Failure::Lost
+        })?;
+        let exchange = Exchange { connection: &connection, peer: self, request };
+        let response = match request {
+            Request::Vote(Vote { pre_vote, .. }) => {
+                let version = connection.version::<VoteRequest>().map_err(|it| failure(&it))?;
+                if *pre_vote && version < PRE_VOTE {
+                    return Err(Failure::UnsupportedVersion);
+                }
+                exchange.with::<VoteRequest>().await
+            }
+            Request::BeginQuorumEpoch { .. } => exchange.with::<BeginQuorumEpochRequest>().await,
+            Request::EndQuorumEpoch { .. } => exchange.with::<EndQuorumEpochRequest>().await,
+            Request::Fetch(_) => exchange.with::<FetchRequest>().await,
+            Request::FetchSnapshot(_) => exchange.with::<FetchSnapshotRequest>().await,
+            Request::AddVoter { .. } => exchange.with::<AddRaftVoterRequest>().await,
+            Request::RemoveVoter(_) => exchange.with::<RemoveRaftVoterRequest>().await,
+            Request::UpdateVoter { .. } => exchange.with::<UpdateRaftVoterRequest>().await,
+            Request::ApiVersions => exchange.kraft_versions().await,
+        };
+        if response == Err(Failure::Lost) {
+            connection.close();
+        }
+        response
+    }
+}
+
+fn failure(error: &ConnectionError) -> Failure {
+    match error {
+        ConnectionError::Unsupported { .. } => Failure::UnsupportedVersion,
+        _ => Failure::Lost,
+    }
+}
+
+struct Exchange<'a> {
+    connection: &'a Arc<RequestConnection>,
+    peer: &'a Peer,
+    request: &'a Request,
+}
+
+impl Exchange<'_> {
+    async fn with<R: QuorumApi>(self) -> Result<Response, Failure> {
+        let identity = &self.peer.identity;
+        let request = R::encode_quorum_request(self.request, identity).ok_or(Failure::Lost)?;
+        let response =
+            self.connection.call(&request, self.peer.link.settings.request_timeout).await;
+        let response = response.map_err(|error| {
+            tracing::debug!(%error, "a controller did not answer");
+            failure(&error)
+        })?;
+        R::decode_quorum_response(response, identity).ok_or(Failure::Lost)
+    }
+
+    /// The range of kraft.version that a node supports.
+    async fn kraft_versions(self) -> Result<Response, Failure> {
+        let request = ApiVersionsRequest {
+            client_software_name: env!("CARGO_PKG_NAME").into(),
+            client_software_version: env!("CARGO_PKG_VERSION").into(),
+            ..Default::default()
+        };
+        let response =
+            self.connection.call(&request, self.peer.link.settings.request_timeout).await;
+        let response = response.map_err(|error| failure(&error))?;
+        let features = response.supported_features.iter();
+        let range = features
+            .filter(|feature| feature.name == crate::raft::KRAFT_VERSION)
+            .map(|feature| (feature.min_version, feature.max_version))
+            .next();
+        Ok(Response {
+            error: crate::base::ErrorCode::None,
+            epoch: Default::default(),
+            leader: None,
+            endpoints: Arc::default(),
+            body: Body::ApiVersions(range),
+        })
+    }
+}
