@@ -82,6 +82,13 @@
 pub mod client;
 pub mod testing;
 
+mod api;
+mod cluster;
+mod controller;
+mod coordinator;
+mod partition;
+mod server;
+
 #[doc(hidden)]
 pub mod auth;
 #[doc(hidden)]

@@ -82,6 +82,10 @@ const MAX_FIELD_BYTES: usize = 4096;
 const MODULES: [&str; 6] =
     ["klog.audit", "klog.broker", "klog.log", "klog.net", "klog.quorum", "klog.cmd"];
 
+/// The modules of the logger `klog.broker`.
+const BROKER: [&str; 7] =
+    ["api", "broker", "cluster", "controller", "coordinator", "partition", "server"];
+
 /// Applies the options to all output.
 pub fn apply(args: &LogArgs) {
     set_color(args.color);
@@ -131,6 +135,7 @@ fn levels(own: LevelFilter) -> [(&'static str, LevelFilter); 2] {
 fn filter(levels: &[(&'static str, LevelFilter)]) -> Targets {
     levels.iter().fold(Targets::new(), |filter, (logger, level)| match *logger {
         ROOT_LOGGER => filter.with_default(*level),
+        "klog.broker" => filter.with_targets(BROKER.map(|part| (format!("klog::{part}"), *level))),
         target => filter.with_target(target.replace('.', "::"), *level),
     })
 }

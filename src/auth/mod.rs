@@ -1,4 +1,4 @@
-//! Rank 1. Authentication: principals, SASL mechanisms and JAAS lines. Authorization: ACLs.
+//! Authentication: principals, SASL mechanisms and JAAS lines. Authorization: ACLs.
 //!
 //! [`SaslClient`] is the client's side of a login: it turns the server's tokens into the client's,
 //! and checks that the server knows the password too. [`parse_jaas`] reads the credentials out of a

@@ -12,16 +12,16 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::lobby::{Called, Lobby};
-use super::quorum_place::QuorumMembership;
+use super::quorum_membership::QuorumMembership;
+use super::waiting::Waiting;
 use crate::base::{Protection, TopicId, millis};
-use crate::broker::authentication::SaslListeners;
-use crate::broker::waiting::Waiting;
 use crate::config::{BrokerConfig, Listener as Address};
 use crate::log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use crate::log::{MetaPropertiesFile, partition_of, read_meta_properties};
 use crate::net::{Listener, is_local_host};
 use crate::os::Os;
 use crate::quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
+use crate::server::SaslListeners;
 
 /// The pause between two questions to the other controllers grows by the first value, up to the second.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::handlers::common::tokens;
-use super::node::Node;
-use super::upkeep;
+use crate::api::Node;
+use crate::api::handlers::common::tokens;
 use crate::base::millis;
+use crate::partition::upkeep;
 
 /// Interval of retrying partitions that could not be opened on a full disk.
 const REOPEN_TICK: Duration = Duration::from_secs(1);

@@ -8,19 +8,16 @@ use bytes::{Bytes, BytesMut};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use super::served::Served;
+use crate::api::{Authorizer, Served};
 use crate::auth::Principal;
 use crate::base::Cursor;
-use crate::broker::authentication::{
-    Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslListeners, Session,
-};
-use crate::broker::authorization::Authorizer;
-use crate::broker::reply::frame;
 use crate::config::BrokerConfig;
 use crate::net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
 use crate::os::{Chunk, Os};
 use crate::quorum::{CONTROLLERS, Heard};
 use crate::raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};
+use crate::server::reply::frame;
+use crate::server::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslListeners, Session};
 use crate::wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
 use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;
 use crate::wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};

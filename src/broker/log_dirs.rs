@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::arrival::IdentityError;
-use super::quorum_place::QuorumMembership;
+use super::quorum_membership::QuorumMembership;
 use super::start_error::StartError;
 use super::takeover;
-use super::upkeep::SYNC_WHOLE_DIR_AT;
 use crate::base::{BrokerId, TopicId, with_causes};
 use crate::config::BrokerConfig;
 use crate::log::file_names::METADATA_COMMITTED;
 use crate::log::{FileCache, LogDir, LogDirError, MetaProperties};
 use crate::os::Os;
+use crate::partition::SYNC_WHOLE_DIR_AT;
 use crate::quorum::{
     ControllerStore, Memory, MetadataStore, StartError as MetadataError, metadata_partition,
 };

@@ -1,6 +1,6 @@
 //! Registers the broker of the controller's own process, before the controller listens.
 
-use crate::broker::cluster::Registered;
+use crate::cluster::Registered;
 use crate::config::BrokerConfig;
 use crate::meta::records::nodes::{BrokerFeature, RegisterBrokerRecord};
 use crate::meta::{

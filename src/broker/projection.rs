@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::node::Node;
+use crate::api::Node;
 use crate::base::with_causes;
 use crate::config::Topology;
 use crate::quorum::ControllerStore;

@@ -3,22 +3,21 @@
 
 use std::sync::Arc;
 
-use super::authentication::SaslListeners;
-use super::cluster::{self, Registered, last_broker_epoch, observe};
 use super::log_dirs::{self, OpenedDirs};
-use super::node_links::NodeLinks;
 use super::own_broker::register_own;
-use super::partitions::HighWatermarks;
-use super::quorum_place::QuorumMembership;
+use super::quorum_membership::QuorumMembership;
 use super::sockets::Sockets;
 use super::start_error::StartError;
+use super::takeover;
 use super::waiting::Waiting;
-use super::{endpoints, takeover};
 use crate::base::{TopicId, with_causes};
+use crate::cluster::{self, Registered, last_broker_epoch, observe};
 use crate::config::{BrokerConfig, ClusterConfig, Topology};
 use crate::log::LogDir;
 use crate::os::Os;
+use crate::partition::HighWatermarks;
 use crate::quorum::{ControllerStore, MetadataStore};
+use crate::server::{NodeLinks, SaslListeners, endpoints};
 
 /// The broker epoch before the registration.
 pub const UNREGISTERED: i64 = -1;

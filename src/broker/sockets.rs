@@ -3,12 +3,12 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use super::listener_tls::{self, SecuredListener};
 use super::roles::blocking;
 use super::start_error::StartError;
 use crate::config::{BrokerConfig, Listener as Address, Topology};
 use crate::net::{BindError, ConnectionLimits, Listener};
 use crate::os::Os;
+use crate::server::{SecuredListener, listener_tls};
 
 pub struct Sockets {
     pub clients: Vec<Arc<Listener>>,

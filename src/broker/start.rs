@@ -5,38 +5,27 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::{Semaphore, mpsc};
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
+use tokio::sync::mpsc;
 
-use super::authentication::sasl_listeners;
-use super::cluster::{self, Cluster, Registered};
-use super::controller::Controller;
-use super::coordinator_topic::CoordinatorTopic;
 use super::log_dirs::OpenedDirs;
-use super::loggers::Loggers;
 use super::metrics::Metrics;
-use super::node::Node;
-use super::node_links::NodeLinks;
-use super::partitions::{Partitions, Replication};
-use super::quorum_place::QuorumMembership;
+use super::quorum_membership::QuorumMembership;
 use super::roles::{NO_LEADER, Opened, Starting, UNREGISTERED, blocking, note_registration};
-use super::server::{Server, serve_listener};
 use super::sockets::Sockets;
 use super::start_error::StartError;
-use super::storage::Storage;
 use super::waiting::Waiting;
-use super::{background, dir_moves, dynamic_config, takeover};
-use crate::base::{TopicId, with_causes};
+use super::{background, stored_configs, takeover};
+use crate::api::Node;
+use crate::cluster::{self, Cluster, Registered};
 use crate::config::{BrokerConfig, Listener as Address, Topology};
-use crate::log::LogDir;
+use crate::controller::Controller;
+use crate::coordinator::CoordinatorTopic;
 use crate::meta::METADATA_VERSION_FEATURE;
-use crate::net::{
-    BindError, Connection, ConnectionLimits, DescriptorLimits, Listener, LogRateLimiter,
-    MemoryPool, raise_descriptor_limit, split_descriptors,
-};
+use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 use crate::os::{Os, Tasks};
+use crate::partition::{Partitions, Replication, Storage, dir_moves};
 use crate::quorum::{ControllerStore, MetadataStore};
+use crate::server::{Loggers, NodeLinks, Server, sasl_listeners, serve_listener};
 
 const NO_LEADER_TO_COPY: &str =
     "waiting for an active controller; this node does not vote before it has copied the metadata";
@@ -133,7 +122,7 @@ impl Broker {
         if let Some(place) = place.filter(|_| broker_epoch == UNREGISTERED) {
             this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
-        dynamic_config::check_protections(&node).inspect_err(|_| this.abandon())?;
+        stored_configs::check_protections(&node).inspect_err(|_| this.abandon())?;
         open_partitions(&node).await;
         background::start(&node);
         if let Some(cluster) = &node.cluster {
@@ -226,8 +215,8 @@ fn on_metadata<F: Future<Output = ()> + Send + 'static>(
 /// Opens the partitions, and continues the work that the last stop interrupted.
 async fn open_partitions(node: &Arc<Node>) {
     let opening = Instant::now();
-    dynamic_config::log_unused_configs(&node.config, &node.image());
-    dynamic_config::log_overruled_configs(node);
+    stored_configs::log_unused_configs(&node.config, &node.image());
+    stored_configs::log_overruled_configs(node);
     node.server.apply_limits();
     node.apply_metadata().await;
     let storage = node.storage.clone();

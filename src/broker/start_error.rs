@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 
 use super::arrival::IdentityError;
-use super::cluster::RegisterError;
-use super::listener_tls::ListenerTlsError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
+use crate::cluster::RegisterError;
 use crate::config::{ConfigError, IgnoredProtections};
 use crate::log::file_names::META_PROPERTIES;
 use crate::log::{LogDirError, MetaProperties, StorageError};
 use crate::net::BindError;
 use crate::quorum::{StartError as MetadataError, SubmitError};
+use crate::server::ListenerTlsError;
 
 /// The reason why a broker does not start.
 #[derive(Debug, thiserror::Error)]

@@ -1,15 +1,14 @@
 //! Stops the broker.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
-use super::node::Node;
 use super::roles::blocking;
-use super::shutdown;
 use super::start::Broker;
+use crate::api::Node;
 use crate::log::StorageError;
 use crate::meta::Command;
+use crate::partition::close;
 use crate::quorum::MetadataStore;
 
 /// The longest wait for the last tasks of a stopped broker.
@@ -56,8 +55,7 @@ impl Broker {
             }
         }
         let storage = node.storage.clone();
-        let closed =
-            blocking(move || shutdown::close(&storage, store.as_deref(), hands_over)).await;
+        let closed = blocking(move || close::close(&storage, store.as_deref(), hands_over)).await;
         if closed.is_ok() {
             log_stop(&node, &addresses);
         }

@@ -1,7 +1,7 @@
 //! Checks the keys for authorization.
 
 use super::broker::BrokerConfig;
-use super::value::{InvalidValue, boolean, number};
+use super::value::InvalidValue;
 
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 

@@ -2,7 +2,7 @@
 
 use super::listener::Listener;
 use super::security_protocol::SecurityProtocol;
-use super::value::{InvalidValue, boolean, fraction, list, number, word};
+use super::value::{InvalidValue, list, number, word};
 
 pub(super) const INT: i64 = i32::MAX as i64;
 pub(super) const LEAST_INT: i64 = i32::MIN as i64;

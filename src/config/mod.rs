@@ -1,4 +1,4 @@
-//! Rank 1. The configuration of brokers, topics and groups, with Kafka's names: types, defaults,
+//! The configuration of brokers, topics and groups, with Kafka's names: types, defaults,
 //! documentation and checks. Pure: this module parses text and never opens a file.
 //!
 //! [`parse_yaml`] and [`parse_properties`] turn a file into [`Entry`]s, and [`BrokerConfig::load`]

@@ -1,4 +1,4 @@
-//! Rank 3. Reads, verifies and repairs Kafka data directories, klog's and Apache Kafka's, without a broker.
+//! Reads, verifies and repairs Kafka data directories, klog's and Apache Kafka's, without a broker.
 //!
 //! [`verify`] finds damage, [`repair`] writes clean copies, and [`overview`] summarises a directory.
 //! All three read segments with [`SalvageScan`], which continues after damage, and [`SegmentReader`],

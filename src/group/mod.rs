@@ -1,4 +1,4 @@
-//! Rank 2. Consumer groups as pure state machines: members and their assignments, by the classic
+//! Consumer groups as pure state machines: members and their assignments, by the classic
 //! protocol ([`ClassicGroup`]) or by that of KIP-848 ([`ConsumerGroup`]), and the offsets that each
 //! group has committed ([`CommittedOffsets`]). Pure: no clock, no log, no socket.
 //!

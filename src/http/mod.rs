@@ -1,4 +1,4 @@
-//! Rank 2. A small HTTP/1 server for monitoring pages. It answers GET and HEAD only, and slow or
+//! A small HTTP/1 server for monitoring pages. It answers GET and HEAD only, and slow or
 //! hostile clients cannot make it use much memory or time. It knows sockets and pages, but not
 //! their content.
 //!

@@ -1,4 +1,4 @@
-//! Rank 2. Partition logs in Kafka's on-disk format, and the log directories that hold them.
+//! Partition logs in Kafka's on-disk format, and the log directories that hold them.
 //! Blocking.
 //!
 //! [`LogDir`] opens and locks a directory, and opens a [`Log`] for each partition in it. A `Log`

@@ -1,4 +1,4 @@
-//! Rank 2. The cluster's metadata as a pure state machine. [`Command::decide`] turns a command into
+//! The cluster's metadata as a pure state machine. [`Command::decide`] turns a command into
 //! records, and [`Image::replay`] applies them. The module uses no clock and no disk: its caller
 //! provides new ids and commits the records.
 //!

@@ -1,4 +1,4 @@
-//! Rank 2. Sockets, in both directions.
+//! Sockets, in both directions.
 //!
 //! [`Listener::accept`] returns [`Connection`]s. One task reads frames from a connection, another
 //! sends chunks. Memory grows with the bytes received, never with the announced length. A

@@ -1,4 +1,4 @@
-//! Rank 1. The machine, behind traits: disk, clock and randomness.
+//! The machine, behind traits: disk, clock and randomness.
 //!
 //! They are arguments, so tests can fail a write or set the time. [`Os::real`] is the real machine;
 //! [`sim::SimOs`] is a simulated one that crashes on demand. All calls block: async code runs them

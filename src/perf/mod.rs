@@ -1,4 +1,4 @@
-//! Rank 4. Load tests for a cluster: producers and consumers, at a fixed rate or as fast as
+//! Load tests for a cluster: producers and consumers, at a fixed rate or as fast as
 //! possible, with latency histograms.
 //!
 //! [`produce`], [`consume`] and [`end_to_end`] start a [`Run`]. [`Run::next`] reports one second at

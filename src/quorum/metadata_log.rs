@@ -16,7 +16,7 @@ use crate::os::{Disk, Os};
 use crate::quorum::replay::summarize;
 use crate::raft::{AppendedBatch, ElectionState, LogEnd};
 use crate::record::control::ControlRecord;
-use crate::record::{Batch, BatchBuilder, BatchOptions, Checked, records, split_fetched};
+use crate::record::{Batch, BatchBuilder, BatchOptions, Checked, split_fetched};
 
 /// The most bytes to read at once.
 const READ_BYTES: usize = 4 << 20;

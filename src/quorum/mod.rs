@@ -1,4 +1,4 @@
-//! Rank 3. The metadata store: it makes decisions about the cluster's metadata durable, in one
+//! The metadata store: it makes decisions about the cluster's metadata durable, in one
 //! order for all nodes. A caller passes a [`Command`] to [`MetadataStore::submit`]. `meta` decides
 //! on the newest image; the store commits the records, publishes the new image, and then answers.
 //! [`ControllerStore`] is a node of the quorum. [`Observer`] follows the controllers of a cluster.

@@ -1,4 +1,4 @@
-//! Rank 1. Client quotas, by Kafka's rules: which one applies to a client ([`QuotaLimits`]), and how
+//! Client quotas, by Kafka's rules: which one applies to a client ([`QuotaLimits`]), and how
 //! long a client pauses that has exceeded it ([`SampledRate`], [`TokenBucket`]). Pure: the time is an
 //! argument.
 

@@ -1,4 +1,4 @@
-//! Rank 2. KRaft's state machine: one node of the quorum that replicates the metadata log (KIP-595,
+//! KRaft's state machine: one node of the quorum that replicates the metadata log (KIP-595,
 //! KIP-630, KIP-853, KIP-996). The other nodes may be controllers of Apache Kafka.
 //!
 //! [`Raft::step`] takes an [`Input`] and returns [`Effect`]s. The module reads no clock, opens no

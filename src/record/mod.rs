@@ -1,4 +1,4 @@
-//! Rank 1. Record batches: parsing, validating, stamping and building them, and Kafka's four codecs.
+//! Record batches: parsing, validating, stamping and building them, and Kafka's four codecs.
 //!
 //! [`split_batches`] cuts a buffer into [`Batch`]es without copying; [`split_any`] also accepts
 //! message formats 0 and 1. A broker calls [`validate_produced`] once per batch and writes its

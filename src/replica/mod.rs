@@ -1,4 +1,4 @@
-//! Rank 3. One replica of a partition: its log and its role. A leader knows how far each follower
+//! One replica of a partition: its log and its role. A leader knows how far each follower
 //! is, and decides the high watermark and which replicas are in sync. A follower appends what its
 //! leader has, and truncates what its leader never had.
 //!

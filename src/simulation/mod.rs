@@ -1,4 +1,4 @@
-//! Rank 4. Simulations of klog under faults, and the simulated cluster that they run in: time, a
+//! Simulations of klog under faults, and the simulated cluster that they run in: time, a
 //! scheduler and a network, without threads. The machines of the nodes are those of `os::sim`.
 //!
 //! [`Subject`] lists the simulations. `klog simulate` runs them, and so do the tests, which also

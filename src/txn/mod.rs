@@ -1,4 +1,4 @@
-//! Rank 2. The transaction coordinator as a pure state machine (KIP-98, KIP-360, KIP-890): the
+//! The transaction coordinator as a pure state machine (KIP-98, KIP-360, KIP-890): the
 //! current producer of a transactional id, the partitions in its transaction, and the outcome.
 //! Pure: no clock, no log, no socket.
 //!

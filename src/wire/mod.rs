@@ -1,4 +1,4 @@
-//! Rank 1. The messages of Kafka's protocol. `message!` declares each one once; the struct, the
+//! The messages of Kafka's protocol. `message!` declares each one once; the struct, the
 //! encoder, the decoder and the schema that tests compare with Kafka's own definitions all come
 //! from that declaration.
 //!

@@ -1,4 +1,4 @@
-//! Rank 3. Clusters of Apache Kafka 2 and 3 whose metadata is in ZooKeeper: [`read`] reads it once, and
+//! Clusters of Apache Kafka 2 and 3 whose metadata is in ZooKeeper: [`read`] reads it once, and
 //! [`OldCluster`] has it as records of the metadata log. [`Projection`] writes klog's metadata as such
 //! clusters had it, for tools that still read ZooKeeper.
 //!

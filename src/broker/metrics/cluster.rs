@@ -3,7 +3,7 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use crate::broker::node::Node;
+use crate::api::Node;
 use crate::config::Topology;
 
 /// Totals of the partitions that this broker leads.

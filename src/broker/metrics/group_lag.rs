@@ -7,10 +7,9 @@ use std::time::{Duration, Instant};
 
 use bytestring::ByteString;
 
+use crate::api::Node;
 use crate::base::{Millis, Offset, TopicId, TopicPartition};
-use crate::broker::node::Node;
-use crate::broker::partition::Partition;
-use crate::broker::partitions::{Slot, TopicLogs};
+use crate::partition::{Partition, Slot, TopicLogs};
 
 /// The most log lookups per scrape.
 const MAX_LOOKUPS: usize = 20_000;

@@ -1,6 +1,6 @@
 //! The health of a node.
 
-use crate::broker::node::Node;
+use crate::api::Node;
 use crate::http::Page;
 
 /// The phase of a node's life.

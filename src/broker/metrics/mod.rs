@@ -26,21 +26,22 @@ use prometheus_client::encoding::{DescriptorEncoder, prometheus_text, text};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-pub use token::{TokenError, check as check_token};
+pub use self::token::{TokenError, check as check_token};
 
-use super::listener_tls::{METRICS, SecuredListener};
-use super::node::Node;
+use self::health::Phase;
+use self::row_limit::RowLimit;
+use self::token::RequiredToken;
+use self::writer::MetricsWriter;
 use super::start_error::StartError;
 use super::waiting::Waiting;
+use crate::api::Node;
 use crate::base::TopicName;
 use crate::config::BrokerConfig;
 use crate::http::{Page, PageRequest, PageSource, Server, TlsConfigs};
 use crate::net::BindError;
 use crate::os::Os;
-use health::Phase;
-use row_limit::RowLimit;
-use token::RequiredToken;
-use writer::MetricsWriter;
+use crate::server::SecuredListener;
+use crate::server::listener_tls::METRICS;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 

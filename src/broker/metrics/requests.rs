@@ -3,11 +3,10 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
+use crate::api::{Node, Served};
 use crate::base::{Counter, Histogram};
-use crate::broker::node::Node;
-use crate::broker::request_stats::{ApiStats, CloseReason};
-use crate::broker::served::Served;
 use crate::quota::QuotaKey;
+use crate::server::{ApiStats, CloseReason};
 
 /// The totals of one API.
 struct ApiTotals {

@@ -1,19 +1,18 @@
 //! Carries out the effects of the state machine, in their order.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::member::Member;
-use crate::base::{ErrorCode, host_port, with_causes};
+use crate::base::{ErrorCode, with_causes};
 use crate::meta::Image;
 use crate::os::steady_ms;
 use crate::quorum::{StartError, snapshot};
 use crate::raft::{
-    Address, AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,
+    AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,
 };
 
 /// The pause after fetched records that cannot be written.

@@ -10,7 +10,7 @@ use tokio::sync::{oneshot, watch};
 
 use super::decisions::Decisions;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
-use crate::base::{ErrorCode, LeaderEpoch, Offset, Protection, with_causes};
+use crate::base::{LeaderEpoch, Offset, Protection, with_causes};
 use crate::log::LogDir;
 use crate::meta::{Image, MetadataRecord};
 use crate::os::{Os, steady_ms};
@@ -21,7 +21,7 @@ use crate::quorum::peers::{PeerEvent, Peers};
 use crate::quorum::published::Published;
 use crate::quorum::start_error::end_process;
 use crate::quorum::{StartError, SubmitError, TWIN};
-use crate::raft::{Body, Caller, Input, Raft, Response, Stored, VoterHistory};
+use crate::raft::{Caller, Input, Raft, Response, Stored, VoterHistory};
 use crate::record::control::Voter;
 
 /// The most decisions that share one fdatasync.

@@ -1,14 +1,13 @@
 //! Requests to the active controller, whichever node that is at the moment.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::base::ErrorCode;
-use crate::net::{ConnectionError, ConnectionSettings, Link, RequestConnection};
+use crate::net::{ConnectionError, ConnectionSettings, Link};
 use crate::quorum::published::Leader;
 use crate::wire::Request;
 use crate::wire::allocate_producer_ids::AllocateProducerIdsRequest;

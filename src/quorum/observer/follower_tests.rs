@@ -1,6 +1,7 @@
 use super::*;
 use crate::base::{BrokerId, TopicId};
 use crate::meta::MetadataRecord;
+use crate::meta::records::topics::TopicRecord;
 use crate::raft::{Body, Fetched, LogEnd};
 use crate::record::{BatchBuilder, BatchOptions};
 

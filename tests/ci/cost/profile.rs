@@ -9,7 +9,7 @@ const ALLOCATES: [&str; 3] = ["rust_alloc", "rust_alloc_zeroed", "rust_realloc"]
 /// A system call only under valgrind. Otherwise the vDSO answers it inside the process.
 const CLOCK: &str = "clock_gettime";
 /// The broker's background work, which runs ten times a second.
-const TICK: &str = "klog::broker::background::flush";
+const TICK: &str = "klog::partition::upkeep::flush";
 
 /// The counters of all threads over a period.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -132,7 +132,7 @@ calls=3 0
 cfn=(4) clock_gettime@@GLIBC_2.17
 calls=2 0
 0 6 2 1
-cfn=(7) klog::broker::background::flush
+cfn=(7) klog::partition::upkeep::flush
 calls=4 0
 0 6 2 1
 

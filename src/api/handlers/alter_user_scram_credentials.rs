@@ -1,0 +1,59 @@
+//! AlterUserScramCredentials (key 51), v0. Sets and deletes passwords of SCRAM (KIP-554).
+
+use std::collections::BTreeSet;
+
+use bytestring::ByteString;
+
+use crate::api::authorization::{Access, Checked, Guarded};
+use crate::api::dispatch::Call;
+use crate::api::table::ALTER_USERS;
+use crate::base::ErrorCode;
+use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use crate::server::Reply;
+use crate::wire::alter_user_scram_credentials::{
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
+    AlterUserScramCredentialsResult,
+};
+
+pub fn handle(
+    call: Call<AlterUserScramCredentialsRequest>,
+) -> Reply<AlterUserScramCredentialsResponse> {
+    let Call { node, request, .. } = call;
+    Reply::later(async move {
+        let deleted = request.deletions.iter().map(|it| it.name.clone());
+        let names: Vec<_> =
+            deleted.chain(request.upsertions.iter().map(|it| it.name.clone())).collect();
+        let command = Command::Cluster(ClusterCommand::AlterUsers(request));
+        let (code, message) = match node.store.submit(command).await.map(Answer::cluster) {
+            Ok(ClusterAnswer::Users(response)) => return response,
+            Ok(_) => (ErrorCode::UnknownServerError, None),
+            Err(error) => (error.code(), Some(error.to_string().into())),
+        };
+        let refused = |user| AlterUserScramCredentialsResult {
+            user,
+            error_code: code.to_wire(),
+            error_message: message.clone(),
+            ..Default::default()
+        };
+        let results = names.into_iter().map(refused).collect();
+        AlterUserScramCredentialsResponse { results, ..Default::default() }
+    })
+}
+
+impl Guarded for AlterUserScramCredentialsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<AlterUserScramCredentialsResponse> {
+        if access.allows_cluster(ALTER_USERS) {
+            return Checked::Allowed;
+        }
+        let deleted = self.deletions.iter().map(|deletion| &deletion.name);
+        let names = deleted.chain(self.upsertions.iter().map(|upsertion| &upsertion.name));
+        let names: BTreeSet<&ByteString> = names.collect();
+        let result = |user: &ByteString| AlterUserScramCredentialsResult {
+            user: user.clone(),
+            error_code: ALTER_USERS.error().to_wire(),
+            ..Default::default()
+        };
+        let results = names.into_iter().map(result).collect();
+        Checked::Refused(AlterUserScramCredentialsResponse { results, ..Default::default() })
+    }
+}

@@ -1,0 +1,40 @@
+//! BrokerHeartbeat (key 63), v0 to v2. Keeps the broker's session, and moves it towards its
+//! target state: unfenced, fenced, or shut down.
+
+use crate::api::dispatch::Call;
+use crate::base::ErrorCode;
+use crate::quorum::MetadataStore;
+use crate::server::Reply;
+use crate::wire::Fields as _;
+use crate::wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
+
+pub fn handle(call: Call<BrokerHeartbeatRequest>) -> Reply<BrokerHeartbeatResponse> {
+    let Call { node, origin, request, .. } = call;
+    Reply::later(async move {
+        let refused = BrokerHeartbeatResponse::failed;
+        let Some(controller) = node.active_controller() else {
+            return refused(ErrorCode::NotController);
+        };
+        controller.heard_from(request.broker_id, origin.peer);
+        let end = controller.store.status().high_watermark;
+        let heard = controller.with_sessions(|sessions, image, now| {
+            match image.broker(request.broker_id) {
+                None => Err(ErrorCode::BrokerIdNotRegistered),
+                Some(broker) if broker.broker_epoch != request.broker_epoch => {
+                    Err(ErrorCode::StaleBrokerEpoch)
+                }
+                Some(broker) => Ok(sessions.heartbeat(image, broker, &request, end, now)),
+            }
+        });
+        let (response, commands) = match heard {
+            Ok(heard) => heard,
+            Err(code) => return refused(code),
+        };
+        for command in commands {
+            if let Err(error) = controller.submit(command).await {
+                return refused(error.code());
+            }
+        }
+        response
+    })
+}

@@ -1,0 +1,118 @@
+//! Applies config changes to one resource, for AlterConfigs and IncrementalAlterConfigs.
+
+use std::sync::Arc;
+
+use super::api_error::ApiError;
+use super::config_entries::{BROKER, BROKER_LOGGER, TOPIC, check_broker, check_group};
+use crate::api::authorization::repeated;
+use crate::api::node::Node;
+use crate::base::ErrorCode;
+use crate::meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
+use crate::server::LevelError;
+
+/// Changes the configs of a resource. `replace` unsets the configs that are not named.
+/// `validate_only` changes nothing.
+///
+/// # Errors
+/// The resource does not exist or has no configs, or a value is invalid.
+pub async fn change(
+    node: &Arc<Node>,
+    (kind, name): (i8, &str),
+    changes: Vec<(String, ConfigOp)>,
+    replace: bool,
+    validate_only: bool,
+) -> Result<(), ApiError> {
+    if let Some(key) = repeated(changes.iter().map(|(key, _)| key.clone())).into_iter().next() {
+        return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{key} is given twice")));
+    }
+    match kind {
+        TOPIC => {
+            commit(node, ConfigScope::Topic(name.into()), changes, replace, validate_only).await
+        }
+        BROKER => {
+            if !name.is_empty() {
+                check_registered(node, name)?;
+            }
+            commit(node, ConfigScope::Broker(name.into()), changes, replace, validate_only).await
+        }
+        GROUP => {
+            check_group(name)?;
+            commit(node, ConfigScope::Group(name.into()), changes, replace, validate_only).await
+        }
+        BROKER_LOGGER => {
+            check_broker(node.config.node_id, name)?;
+            set_log_levels(node, &changes, validate_only)
+        }
+        other => Err(ApiError::new(
+            ErrorCode::InvalidRequest,
+            format!("klog has no configs for resource type {other}"),
+        )),
+    }
+}
+
+/// A controller changes the configs of any broker of the cluster.
+fn check_registered(node: &Node, name: &str) -> Result<(), ApiError> {
+    let id = name.parse().ok().filter(|_| node.controller.is_some());
+    match id.is_some_and(|id| node.image().broker(id).is_some()) {
+        true => Ok(()),
+        false => check_broker(node.config.node_id, name),
+    }
+}
+
+async fn commit(
+    node: &Arc<Node>,
+    scope: ConfigScope,
+    changes: Vec<(String, ConfigOp)>,
+    replace: bool,
+    validate_only: bool,
+) -> Result<(), ApiError> {
+    let is_of_broker = matches!(scope, ConfigScope::Broker(_));
+    let broker = node.config.clone();
+    let command = Command::AlterConfigs { scope, changes, replace, broker };
+    if validate_only {
+        command.decide(&node.image())?;
+        return Ok(());
+    }
+    node.store.submit(command).await?;
+    node.apply_metadata().await;
+    if is_of_broker {
+        node.server.apply_limits();
+    }
+    Ok(())
+}
+
+/// Changes log levels: all of them or none.
+fn set_log_levels(
+    node: &Node,
+    changes: &[(String, ConfigOp)],
+    validate_only: bool,
+) -> Result<(), ApiError> {
+    let level = |change: &ConfigOp| match change {
+        ConfigOp::Set(level) => Ok(Some(level.clone())),
+        ConfigOp::Unset => Ok(None),
+        ConfigOp::Append(_) | ConfigOp::Subtract(_) => {
+            Err(ApiError::new(ErrorCode::InvalidRequest, "a log level can only be set or unset"))
+        }
+    };
+    let levels: Vec<(&String, Option<String>)> = changes
+        .iter()
+        .map(|(logger, change)| Ok((logger, level(change)?)))
+        .collect::<Result<_, ApiError>>()?;
+    for (logger, level) in &levels {
+        node.loggers.check(logger, level.as_deref())?;
+    }
+    for (logger, level) in levels.iter().filter(|_| !validate_only) {
+        node.loggers.set(logger, level.as_deref())?;
+    }
+    Ok(())
+}
+
+impl From<LevelError> for ApiError {
+    fn from(error: LevelError) -> ApiError {
+        let code = match error {
+            LevelError::NoLogger(_) | LevelError::NoLevel(_) => ErrorCode::InvalidConfig,
+            LevelError::Root => ErrorCode::InvalidRequest,
+        };
+        ApiError::new(code, error.to_string())
+    }
+}

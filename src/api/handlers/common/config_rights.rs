@@ -1,0 +1,103 @@
+//! APIs of configs. The rights are checked before any value, because a value may name a file.
+
+use crate::api::authorization::{
+    Access, Checked, Guarded, Right, count_repetitions, repeated, take_refused, unless_repeated,
+};
+use crate::api::table::{
+    ALTER_CLUSTER_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_TOPIC_CONFIGS, DESCRIBE_CLUSTER_CONFIGS,
+    DESCRIBE_GROUP_CONFIGS, DESCRIBE_TOPIC_CONFIGS,
+};
+use crate::auth::CLUSTER_NAME;
+use crate::meta::ResourceKind;
+use crate::wire::describe_configs::{
+    DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResponse, DescribeConfigsResult,
+};
+use crate::wire::{alter_configs, incremental_alter_configs};
+
+const TOPIC: i8 = ResourceKind::Topic as i8;
+const GROUP: i8 = ResourceKind::Group as i8;
+/// The most groups whose configs one request describes.
+const MAX_GROUPS: usize = 2000;
+
+/// The right on a resource with configs, and the name to ask about. Brokers, their loggers and client
+/// metrics belong to the cluster, and so does what klog does not know.
+fn right(rights: [Right; 3], kind: i8, name: &str) -> (Right, &str) {
+    let [topic, group, cluster] = rights;
+    match kind {
+        TOPIC => (topic, name),
+        GROUP => (group, name),
+        _ => (cluster, CLUSTER_NAME),
+    }
+}
+
+const DESCRIBE: [Right; 3] =
+    [DESCRIBE_TOPIC_CONFIGS, DESCRIBE_GROUP_CONFIGS, DESCRIBE_CLUSTER_CONFIGS];
+const ALTER: [Right; 3] = [ALTER_TOPIC_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_CLUSTER_CONFIGS];
+
+impl Guarded for DescribeConfigsRequest {
+    /// A broker's id has many spellings, and groups have configs without existing.
+    fn repetitions(&self) -> usize {
+        let groups = self.resources.iter().filter(|it| it.resource_type == GROUP).count();
+        let keys = self
+            .resources
+            .iter()
+            .map(|it| (it.resource_type, right(DESCRIBE, it.resource_type, &it.resource_name).1));
+        count_repetitions(keys) + groups.saturating_sub(MAX_GROUPS)
+    }
+
+    fn authorize(&mut self, access: &Access) -> Checked<DescribeConfigsResponse> {
+        let refused = take_refused(&mut self.resources, |resource| {
+            let (right, name) = right(DESCRIBE, resource.resource_type, &resource.resource_name);
+            access.check(right, name)
+        });
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal =
+            |(resource, error_code): (DescribeConfigsResource, i16)| DescribeConfigsResult {
+                error_code,
+                resource_type: resource.resource_type,
+                resource_name: resource.resource_name,
+                ..Default::default()
+            };
+        Checked::partly(move |response: &mut DescribeConfigsResponse| {
+            response.results.extend(refused.into_iter().map(refusal));
+        })
+    }
+}
+
+/// Both APIs that alter configs.
+macro_rules! alter {
+    ($($module:ident::$request:ident => $response:ident;)*) => {$(
+        impl Guarded for $module::$request {
+            fn authorize(&mut self, access: &Access) -> Checked<$module::$response> {
+                let key = |resource: &$module::AlterConfigsResource| {
+                    (resource.resource_type, resource.resource_name.clone())
+                };
+                let repeated = repeated(self.resources.iter().map(key));
+                let refused = take_refused(&mut self.resources, |resource| {
+                    let (right, name) = right(ALTER, resource.resource_type, &resource.resource_name);
+                    let checked = access.check(right, name);
+                    checked.map_err(|code| unless_repeated(repeated.contains(&key(resource)), code))
+                });
+                if refused.is_empty() {
+                    return Checked::Allowed;
+                }
+                let refusal = |(resource, error_code): ($module::AlterConfigsResource, i16)| $module::AlterConfigsResourceResponse {
+                    error_code,
+                    resource_type: resource.resource_type,
+                    resource_name: resource.resource_name,
+                    ..Default::default()
+                };
+                Checked::partly(move |response: &mut $module::$response| {
+                    response.responses.extend(refused.into_iter().map(refusal));
+                })
+            }
+        }
+    )*};
+}
+
+alter! {
+    alter_configs::AlterConfigsRequest => AlterConfigsResponse;
+    incremental_alter_configs::IncrementalAlterConfigsRequest => IncrementalAlterConfigsResponse;
+}

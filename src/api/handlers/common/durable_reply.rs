@@ -1,0 +1,32 @@
+//! Replies that wait for a coordinator's records.
+
+use crate::base::ErrorCode;
+use crate::coordinator::until_durable;
+use crate::partition::Unacknowledged;
+use crate::server::Reply;
+
+impl<T> Reply<T> {
+    /// An answer that waits until the records that it reveals are committed. If they cannot be,
+    /// `refuse` turns it into one with this error.
+    pub fn once_durable(
+        durable: impl IntoIterator<Item = Unacknowledged>,
+        response: T,
+        refuse: impl FnOnce(T, ErrorCode) -> T + Send + 'static,
+    ) -> Reply<T>
+    where
+        T: Send + 'static,
+    {
+        let waits: Vec<Unacknowledged> = durable.into_iter().collect();
+        if waits.is_empty() {
+            return Reply::ready(response);
+        }
+        Reply::later(async move {
+            for records in waits {
+                if let Err(code) = until_durable(Some(records)).await {
+                    return refuse(response, code);
+                }
+            }
+            response
+        })
+    }
+}

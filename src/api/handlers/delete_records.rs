@@ -1,0 +1,217 @@
+//! DeleteRecords (key 21), v0 to v2. Moves the log start offset of partitions up (KIP-107); offset
+//! -1 means the high watermark. Topics with `cleanup.policy=compact` alone get error 44. The new
+//! offsets are on disk before the response.
+//!
+//! The response waits until all replicas on running brokers have deleted the records, or for
+//! `timeout_ms`. The leader tells followers its log start with each fetch, and their next fetch
+//! confirms it.
+
+use std::sync::Arc;
+
+use tokio::time::Instant;
+
+use super::common::partition_lookup;
+use crate::api::authorization::{Access, Checked, Guarded, take_refused};
+use crate::api::dispatch::Call;
+use crate::api::node::Node;
+use crate::api::table::DELETE_RECORDS;
+use crate::base::{ErrorCode, Millis, Offset, millis, with_causes};
+use crate::log::ReadError;
+use crate::partition::{DeletionReport, Partition, Waiter, WakeOn};
+use crate::server::Reply;
+use crate::wire::delete_records::{
+    DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsRequest,
+    DeleteRecordsResponse, DeleteRecordsTopic, DeleteRecordsTopicResult,
+};
+
+const HIGH_WATERMARK: i64 = -1;
+
+/// A partition without the records below `before`. Its followers may still have them.
+struct Deleted {
+    partition: Arc<Partition>,
+    before: Offset,
+}
+
+pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> {
+    let Call { node, request, .. } = call;
+    let timeout = millis(request.timeout_ms);
+    let deadline = Instant::now() + timeout;
+    Reply::later(async move {
+        let on_leader = node.clone();
+        let deleted = tokio::task::spawn_blocking(move || delete_all(&on_leader, request)).await;
+        let (mut response, deleted) = match deleted {
+            Ok(done) => done,
+            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+        };
+        if node.cluster.is_some() {
+            wait_for_followers(&node, &mut response, &deleted, deadline).await;
+        }
+        response
+    })
+}
+
+/// Deletes the records on this broker. Also returns the partition of each result without an error.
+fn delete_all(
+    node: &Node,
+    request: DeleteRecordsRequest,
+) -> (DeleteRecordsResponse, Vec<Option<Deleted>>) {
+    let mut topics = Vec::with_capacity(request.topics.len());
+    let mut all_deleted = Vec::new();
+    let mut report = DeletionReport::new("DeleteRecords deleted records");
+    for topic in request.topics {
+        let logs = node.partitions.topic(&topic.name);
+        let one = |wanted: &DeleteRecordsPartition| {
+            let unknown = ErrorCode::UnknownTopicOrPartition;
+            let partition =
+                partition_lookup::find_led(logs.as_ref(), wanted.partition_index, unknown, -1);
+            let done = partition.and_then(|partition| {
+                let (start, before) = delete(node, &partition, wanted.offset, &mut report)?;
+                Ok((start, Deleted { partition, before }))
+            });
+            let (low_watermark, error_code, deleted) = match done {
+                Ok((start, deleted)) => (start.get(), ErrorCode::None, Some(deleted)),
+                Err(code) => (-1, code, None),
+            };
+            all_deleted.push(deleted);
+            DeleteRecordsPartitionResult {
+                partition_index: wanted.partition_index,
+                low_watermark,
+                error_code: error_code.to_wire(),
+                ..Default::default()
+            }
+        };
+        let partitions = topic.partitions.iter().map(one).collect();
+        topics.push(DeleteRecordsTopicResult {
+            name: topic.name,
+            partitions,
+            ..Default::default()
+        });
+    }
+    let mut response = DeleteRecordsResponse { topics, ..Default::default() };
+    let written = node.partitions.checkpoint();
+    let results = response.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
+    for (result, deleted) in results.zip(&mut all_deleted) {
+        let is_stored = |it: &mut Deleted| written.iter().any(|dir| it.partition.is_in(dir));
+        if deleted.take_if(|it| !is_stored(it)).is_some() {
+            result.low_watermark = -1;
+            result.error_code = ErrorCode::KafkaStorageError.to_wire();
+        }
+    }
+    (response, all_deleted)
+}
+
+/// Waits until the followers have deleted the records too. Those that take too long get
+/// REQUEST_TIMED_OUT.
+async fn wait_for_followers(
+    node: &Node,
+    response: &mut DeleteRecordsResponse,
+    deleted: &[Option<Deleted>],
+    deadline: Instant,
+) {
+    let waiter = Arc::new(Waiter::default());
+    // A broker that is fenced no longer counts.
+    let mut metadata = node.store.changes();
+    let mut results: Vec<&mut DeleteRecordsPartitionResult> =
+        response.topics.iter_mut().flat_map(|topic| &mut topic.partitions).collect();
+    let mut waiting: Vec<(usize, &Deleted)> =
+        deleted.iter().enumerate().filter_map(|(at, it)| Some((at, it.as_ref()?))).collect();
+    let mut woken: Vec<usize> = waiting.iter().map(|(at, _)| *at).collect();
+    loop {
+        // Registers before looking, so that no fetch in between is missed.
+        for at in std::mem::take(&mut woken) {
+            if let Some(deleted) = &deleted[at] {
+                deleted.partition.wait(&waiter, at, WakeOn::FollowerFetch);
+            }
+        }
+        waiting.retain(|(at, deleted)| {
+            let (low_watermark, code) = match low_watermark(node, &deleted.partition) {
+                Ok(Some(low)) if low >= deleted.before => (low.get(), ErrorCode::None),
+                Ok(low) => (low.map_or(-1, Offset::get), ErrorCode::RequestTimedOut),
+                Err(code) => (-1, code),
+            };
+            (results[*at].low_watermark, results[*at].error_code) = (low_watermark, code.to_wire());
+            code == ErrorCode::RequestTimedOut
+        });
+        if waiting.is_empty() || Instant::now() >= deadline || node.tasks.is_stopping() {
+            return;
+        }
+        tokio::select! {
+            indexes = waiter.woken() => woken = indexes,
+            Ok(()) = metadata.changed() => {}
+            () = tokio::time::sleep_until(deadline) => {}
+            () = node.tasks.stopping() => {}
+        }
+    }
+}
+
+fn low_watermark(node: &Node, partition: &Partition) -> Result<Option<Offset>, ErrorCode> {
+    let image = node.image();
+    let is_running = |id| image.broker(id).is_some_and(|broker| !broker.fenced);
+    let replica = partition.replica();
+    if partition.is_deleted() {
+        return Err(ErrorCode::UnknownTopicOrPartition);
+    }
+    let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+    Ok(leader.low_watermark(replica.log.start(), is_running))
+}
+
+/// Returns the new log start, and the offset before which records were to be deleted.
+fn delete(
+    node: &Node,
+    partition: &Partition,
+    before: i64,
+    report: &mut DeletionReport,
+) -> Result<(Offset, Offset), ErrorCode> {
+    let mut log = partition.log();
+    if partition.is_deleted() {
+        return Err(ErrorCode::UnknownTopicOrPartition);
+    }
+    if log.config().compact && !log.config().delete {
+        return Err(ErrorCode::PolicyViolation);
+    }
+    let before = match before {
+        HIGH_WATERMARK => log.high_watermark(),
+        given => Offset::from_wire(given).ok_or(ErrorCode::OffsetOutOfRange)?,
+    };
+    let failed = |error: ReadError| {
+        if error.code() == ErrorCode::KafkaStorageError {
+            tracing::error!(partition = %partition.id, error = %with_causes(&error), "cannot delete records");
+        }
+        error.code()
+    };
+    let deletion = log.delete_records(before, node.now()).map_err(failed)?;
+    if partition.dir().is_full() {
+        // Makes room for the checkpoint that stores the new offset.
+        log.delete_pending_files(Millis(i64::MAX)).map_err(|error| failed(error.into()))?;
+    }
+    let start = log.start();
+    drop(log);
+    // The next response to each follower has the new start.
+    partition.wake();
+    report.add(&partition.id, &deletion);
+    Ok((start, before))
+}
+
+impl Guarded for DeleteRecordsRequest {
+    fn authorize(&mut self, access: &Access) -> Checked<DeleteRecordsResponse> {
+        let refused =
+            take_refused(&mut self.topics, |topic| access.check(DELETE_RECORDS, &topic.name));
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        let refusal = |(topic, error_code): (DeleteRecordsTopic, i16)| {
+            let partitions =
+                topic.partitions.iter().map(|partition| DeleteRecordsPartitionResult {
+                    partition_index: partition.partition_index,
+                    low_watermark: -1,
+                    error_code,
+                    ..Default::default()
+                });
+            let partitions = partitions.collect();
+            DeleteRecordsTopicResult { name: topic.name, partitions, ..Default::default() }
+        };
+        Checked::partly(move |response: &mut DeleteRecordsResponse| {
+            response.topics.extend(refused.into_iter().map(refusal));
+        })
+    }
+}

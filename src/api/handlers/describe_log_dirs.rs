@@ -1,0 +1,117 @@
+//! DescribeLogDirs (key 35), v1 to v5. The log directories with the requested partitions (null:
+//! all) and their sizes. A partition that is being moved to a directory is there too, as a future
+//! replica with its lag. An offline directory is error 56. v3: a top-level error; v4: the size and
+//! free space of the file system; v5: whether the directory is cordoned.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::api::dispatch::Call;
+use crate::api::node::Node;
+use crate::base::ErrorCode;
+use crate::log::LogDir;
+use crate::partition::{FutureLog, Partition};
+use crate::server::Reply;
+use crate::wire::Fields as _;
+use crate::wire::describe_log_dirs::{
+    DescribableLogDirTopic, DescribeLogDirsPartition, DescribeLogDirsRequest,
+    DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
+};
+
+pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsResponse> {
+    let Call { node, request, .. } = call;
+    Reply::later(async move {
+        let describe =
+            tokio::task::spawn_blocking(move || describe(&node, request.topics.as_deref()));
+        match describe.await {
+            Ok(results) => DescribeLogDirsResponse { results, ..Default::default() },
+            Err(_) => DescribeLogDirsResponse::failed(ErrorCode::UnknownServerError),
+        }
+    })
+}
+
+fn describe(node: &Node, wanted: Option<&[DescribableLogDirTopic]>) -> Vec<DescribeLogDirsResult> {
+    let mut online = node.partitions.online();
+    online.retain(|partition| is_wanted(wanted, partition));
+    online.sort_by(|a, b| a.id.cmp(&b.id));
+    let placed: Vec<Placed> = online.into_iter().map(Placed::now).collect();
+    node.partitions.dirs().iter().map(|dir| describe_dir(node, dir, &placed)).collect()
+}
+
+/// A partition with its log directories at one moment. A move may end while they are described.
+struct Placed {
+    partition: Arc<Partition>,
+    dir: Arc<LogDir>,
+    future: Option<Arc<FutureLog>>,
+}
+
+impl Placed {
+    fn now(partition: Arc<Partition>) -> Placed {
+        // In this order: at the end of a move, the directory changes first.
+        let future = partition.future.lock().clone();
+        let dir = partition.dir().clone();
+        Placed { partition, dir, future }
+    }
+}
+
+fn is_wanted(wanted: Option<&[DescribableLogDirTopic]>, partition: &Partition) -> bool {
+    let (topic, index) = (partition.id.topic.as_str(), partition.id.partition.get());
+    wanted.is_none_or(|topics| {
+        topics.iter().any(|wanted| *wanted.topic == *topic && wanted.partitions.contains(&index))
+    })
+}
+
+fn describe_dir(node: &Node, dir: &Arc<LogDir>, placed: &[Placed]) -> DescribeLogDirsResult {
+    let path = std::path::absolute(dir.folder()).unwrap_or_else(|_| dir.folder().into());
+    let log_dir = path.display().to_string().into();
+    if dir.is_offline() {
+        let error_code = ErrorCode::KafkaStorageError.to_wire();
+        return DescribeLogDirsResult { error_code, log_dir, ..Default::default() };
+    }
+    let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
+    for Placed { partition, dir: current, future } in placed {
+        let future = future.as_ref().filter(|future| Arc::ptr_eq(&future.dir, dir));
+        let described = match future {
+            _ if Arc::ptr_eq(current, dir) => Some(DescribeLogDirsPartition {
+                partition_size: signed(partition.log().size_bytes()),
+                ..Default::default()
+            }),
+            Some(future) => describe_future(partition, future),
+            None => None,
+        };
+        let partition_index = partition.id.partition.get();
+        let described = described.map(|it| DescribeLogDirsPartition { partition_index, ..it });
+        if let Some(described) = described {
+            topics.entry(partition.id.topic.as_str()).or_default().push(described);
+        }
+    }
+    let topics = topics.into_iter().map(|(name, partitions)| DescribeLogDirsTopic {
+        name: name.into(),
+        partitions,
+        ..Default::default()
+    });
+    let space = node.os.disk.space(dir.folder()).ok();
+    DescribeLogDirsResult {
+        log_dir,
+        topics: topics.collect(),
+        total_bytes: space.map_or(-1, |space| signed(space.total_bytes)),
+        usable_bytes: space.map_or(-1, |space| signed(space.usable_bytes)),
+        is_cordoned: node.partitions.is_cordoned(dir),
+        ..Default::default()
+    }
+}
+
+/// The copy of a partition that is being moved.
+fn describe_future(partition: &Partition, future: &FutureLog) -> Option<DescribeLogDirsPartition> {
+    let (size, end) = future.with_log(|log| (log.size_bytes(), log.end()))?;
+    Some(DescribeLogDirsPartition {
+        partition_size: signed(size),
+        offset_lag: (partition.log().end().get() - end.get()).max(0),
+        is_future_key: true,
+        ..Default::default()
+    })
+}
+
+fn signed(bytes: u64) -> i64 {
+    i64::try_from(bytes).unwrap_or(i64::MAX)
+}

@@ -1,0 +1,24 @@
+//! Heartbeat (key 12), v0 to v4. Keeps a classic member's session alive. REBALANCE_IN_PROGRESS asks
+//! the member to join again. v3: static members.
+
+use crate::api::dispatch::Call;
+use crate::base::ErrorCode;
+use crate::server::Reply;
+use crate::wire::Fields as _;
+use crate::wire::heartbeat::{HeartbeatRequest, HeartbeatResponse};
+
+pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
+    let Call { node, request, .. } = call;
+    let instance = request.group_instance_id.as_ref();
+    let (member, generation) = (&request.member_id, request.generation_id);
+    match node.groups.heartbeat(&request.group_id, member, instance, generation) {
+        Ok(durable) => {
+            Reply::once_durable(durable, respond(ErrorCode::None), |_, code| respond(code))
+        }
+        Err(code) => Reply::ready(respond(code)),
+    }
+}
+
+fn respond(code: ErrorCode) -> HeartbeatResponse {
+    HeartbeatResponse::failed(code)
+}

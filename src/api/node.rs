@@ -1,0 +1,176 @@
+//! The state that all handlers share.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use super::authorization::Authorizer;
+use crate::base::{ErrorCode, TopicId};
+use crate::cluster::Cluster;
+use crate::controller::Controller;
+use crate::coordinator::{
+    CoordinatorTopic, GroupCoordinator, MarkerWriter, ProducerIds, TransactionCoordinator,
+};
+use crate::meta::{Command, NewTopic, effective_config, topic_defaults};
+use crate::partition::{RoleChange, Storage};
+use crate::quorum::SubmitError;
+use crate::replica::Transition;
+use crate::server::{Loggers, Server};
+
+/// The parts of a node that handlers use. Config, metadata and partitions are those of `storage`.
+#[derive(Debug)]
+pub struct Node {
+    pub storage: Arc<Storage>,
+    pub server: Server,
+    pub cluster_id: String,
+    /// `None`: everyone may do everything.
+    pub authorizer: Option<Authorizer>,
+    /// The role of a broker in a cluster.
+    pub cluster: Option<Cluster>,
+    /// The role of a controller in a cluster.
+    pub controller: Option<Arc<Controller>>,
+    pub groups: Arc<GroupCoordinator>,
+    pub transactions: Arc<TransactionCoordinator>,
+    pub markers: Arc<MarkerWriter>,
+    pub producer_ids: Arc<ProducerIds>,
+    /// Levels of the broker's own log.
+    pub loggers: Loggers,
+}
+
+impl Deref for Node {
+    type Target = Storage;
+
+    fn deref(&self) -> &Storage {
+        &self.storage
+    }
+}
+
+impl Node {
+    pub fn new(
+        storage: Arc<Storage>,
+        server: Server,
+        (cluster, controller): (Option<Cluster>, Option<Arc<Controller>>),
+        cluster_id: String,
+        loggers: Loggers,
+    ) -> Arc<Node> {
+        let Storage { config, os, store, partitions, .. } = &*storage;
+        let per_second = config.producer_ids_per_second;
+        let producer_ids = Arc::new(ProducerIds::new(config.node_id, store.clone(), per_second));
+        let groups = Arc::new(GroupCoordinator::new(storage.clone()));
+        let markers = Arc::new(MarkerWriter::new(os.clone(), partitions.clone(), groups.clone()));
+        let peers = cluster.as_ref().map(|cluster| cluster.peers().clone());
+        let transactions = TransactionCoordinator::new(
+            storage.clone(),
+            markers.clone(),
+            producer_ids.clone(),
+            peers,
+        );
+        Arc::new(Node {
+            authorizer: Authorizer::new(config),
+            transactions: Arc::new(transactions),
+            storage,
+            server,
+            cluster_id,
+            cluster,
+            controller,
+            groups,
+            markers,
+            producer_ids,
+            loggers,
+        })
+    }
+
+    /// This node as the active controller of other nodes, if it is.
+    pub fn active_controller(&self) -> Option<&Arc<Controller>> {
+        self.controller.as_ref().filter(|controller| controller.is_active())
+    }
+
+    /// Whether a request for the active controller has to go to another node.
+    pub fn forwards_to_controller(&self) -> bool {
+        self.cluster.is_some() && self.active_controller().is_none()
+    }
+
+    /// Whether this node is the controller and no other broker is running.
+    pub fn is_last_broker(&self) -> bool {
+        let is_own = |id: i32| id == self.config.node_id;
+        self.controller.is_some()
+            && self.image().brokers().all(|broker| is_own(broker.broker_id) || broker.fenced)
+    }
+
+    /// Opens, changes and deletes partitions to match the newest metadata image. After this a topic
+    /// that a handler created is served.
+    pub async fn apply_metadata(self: &Arc<Node>) {
+        let node = self.clone();
+        self.tasks.blocking(move || node.apply_metadata_now()).await;
+    }
+
+    /// Like [`Node::apply_metadata`]. Blocking.
+    pub fn apply_metadata_now(self: &Arc<Node>) {
+        let newest = || {
+            let image = self.image();
+            self.partitions.set_cordoned(&effective_config(&self.config, &image), &image);
+            let defaults = topic_defaults(&self.config, &image);
+            (image, defaults)
+        };
+        let changes = self.partitions.apply_image(newest, self.now().0);
+        if let Some(cluster) = &self.cluster {
+            let those = |transition| {
+                let changed = changes.roles.iter().filter(move |it| it.transition == transition);
+                changed.map(|change: &RoleChange| &change.partition)
+            };
+            if !changes.roles.is_empty() {
+                cluster.remember_metadata();
+            }
+            cluster.follow(those(Transition::Follows));
+            let node = self.clone();
+            cluster.compare(those(Transition::Compares).cloned().collect(), move || {
+                let node = node.clone();
+                async move { node.apply_metadata().await }
+            });
+        }
+        let groups_loaded = self.groups.follow_leadership();
+        self.transactions.follow_leadership(&self.groups, groups_loaded);
+        // On a single node, the deletion itself waits for this.
+        if self.cluster.is_some() && changes.has_deleted_topics {
+            self.groups.remove_deleted_topics_now();
+        }
+    }
+
+    /// Creates a topic and opens its partitions.
+    pub async fn create_topic(self: &Arc<Node>, topic: NewTopic) -> Result<TopicId, SubmitError> {
+        let id = TopicId(self.os.random_id());
+        let (topics, dirs) = (vec![(topic, id)], self.partitions.dir_loads());
+        let created = self.store.submit(Command::CreateTopics { topics, dirs }).await?;
+        let id = created.topics().into_iter().next().unwrap_or(Ok(id))?;
+        self.apply_metadata().await;
+        Ok(id)
+    }
+
+    /// Creates a coordinator's topic unless it exists.
+    ///
+    /// # Errors
+    /// Those of the metadata store.
+    pub async fn create_coordinator_topic(
+        self: &Arc<Node>,
+        topic: CoordinatorTopic,
+    ) -> Result<(), SubmitError> {
+        if self.partitions.topic(topic.name()).is_some() {
+            return Ok(());
+        }
+        match self.create_topic(topic.topic_spec(&self.config, &self.image())).await {
+            Err(SubmitError::Refused(refused)) if refused.code == ErrorCode::TopicAlreadyExists => {
+                Ok(())
+            }
+            done => done.map(drop),
+        }
+    }
+
+    /// The settings of an automatically created topic.
+    pub fn auto_created_topic(&self, name: &str) -> NewTopic {
+        NewTopic {
+            name: name.into(),
+            partitions: self.config.num_partitions,
+            replication_factor: self.config.default_replication_factor,
+            ..NewTopic::default()
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The tasks that replicate partitions: `num.replica.fetchers` for each leader.
+
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+
+use super::ClusterContext;
+use super::fetcher::Fetcher;
+use crate::partition::Partition;
+use crate::replica::Role;
+
+/// Passes partitions to a fetcher.
+type NewPartitions = mpsc::UnboundedSender<Arc<Partition>>;
+
+#[derive(Debug)]
+pub struct Fetchers {
+    context: Arc<ClusterContext>,
+    /// By leader and number.
+    running: Mutex<HashMap<(i32, usize), NewPartitions>>,
+}
+
+impl Fetchers {
+    pub fn new(context: Arc<ClusterContext>) -> Fetchers {
+        Fetchers { context, running: Mutex::default() }
+    }
+
+    /// Replicates a partition from its leader, with one of `count` fetchers. The fetcher of an
+    /// earlier leader notices the change.
+    pub fn follow(&self, partition: &Arc<Partition>, count: usize) {
+        let own = self.context.config.node_id;
+        let leader = match partition.replica().role() {
+            Role::Follower { leader: leader @ 0.., .. } if *leader != own => *leader,
+            _ => return,
+        };
+        let mut hash = DefaultHasher::new();
+        partition.id.hash(&mut hash);
+        let number = hash.finish() as usize % count.max(1);
+        let mut running = self.running.lock();
+        let fetcher = running.entry((leader, number)).or_insert_with(|| {
+            let (sender, added) = mpsc::unbounded_channel();
+            self.context
+                .tasks
+                .spawn(Fetcher::new(self.context.clone(), leader, number, added).run());
+            sender
+        });
+        // Fails only while the broker stops.
+        let _ = fetcher.send(partition.clone());
+    }
+}

@@ -1,0 +1,40 @@
+//! The steps before a registration: read the cluster's metadata, and the proof of a clean stop.
+
+use std::sync::Arc;
+
+use crate::base::{BrokerId, TopicId};
+use crate::config::{BrokerConfig, ClusterConfig};
+use crate::log::LogDir;
+use crate::os::Os;
+use crate::quorum::{Observer, ObserverSettings, StartError as MetadataError};
+use crate::server::NodeLinks;
+
+/// Reads the metadata of a cluster from its controllers.
+pub async fn observe(
+    config: &BrokerConfig,
+    os: &Os,
+    cluster: &ClusterConfig,
+    links: &NodeLinks,
+) -> Result<Arc<Observer>, MetadataError> {
+    let settings = ObserverSettings {
+        os: os.clone(),
+        node: BrokerId::from_wire(config.node_id).unwrap_or_default(),
+        directory_id: TopicId::ZERO,
+        cluster_id: None,
+        controllers: cluster.controllers.clone(),
+        connection: links.controllers.clone(),
+    };
+    Observer::start(settings).await
+}
+
+/// The broker epoch before the last stop, if all log directories still have every acknowledged record;
+/// else -1.
+pub fn last_broker_epoch(os: &Os, dirs: &[Arc<LogDir>]) -> i64 {
+    let boot_id = os.boot_id();
+    let epoch = |dir: &Arc<LogDir>| dir.last_broker_epoch(boot_id.as_deref());
+    let mut epochs = dirs.iter().map(|dir| epoch(dir).unwrap_or(-1));
+    match epochs.next() {
+        Some(first) if epochs.all(|other| other == first) => first,
+        _ => -1,
+    }
+}

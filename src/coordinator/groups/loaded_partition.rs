@@ -1,0 +1,135 @@
+//! The state that one partition of `__consumer_offsets` holds, as its records say.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use bytestring::ByteString;
+
+use crate::coordinator::id_partitioner::IdPartitioner;
+use crate::coordinator::leadership::Leadership;
+use crate::coordinator::relocation::{MisplacedRecords, is_moved};
+use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
+use crate::group::{
+    ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
+    RecordError,
+};
+use crate::record::{Batch, records};
+
+/// The state that one partition of `__consumer_offsets` holds.
+pub(super) struct LoadedPartition {
+    pub leadership: Leadership,
+    partitioner: IdPartitioner,
+    pub classic_groups: BTreeMap<ByteString, ClassicGroupRecord>,
+    pub consumer_groups: BTreeMap<ByteString, ConsumerGroup>,
+    pub offsets: BTreeMap<ByteString, CommittedOffsets>,
+    /// The groups with offsets in each producer's open transaction.
+    pub pending: HashMap<i64, HashSet<ByteString>>,
+    /// Records of groups that belong to another partition.
+    pub misplaced: MisplacedRecords,
+    /// By leader epoch: the newest time at which the leader is known to partition ids as Kafka
+    /// does, unlike older versions of klog.
+    pub partitioned_as_kafka_until: HashMap<i32, i64>,
+    pub unknown_records: u64,
+}
+
+impl LoadedPartition {
+    /// Begins without records.
+    pub fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
+        LoadedPartition {
+            leadership,
+            partitioner,
+            classic_groups: BTreeMap::new(),
+            consumer_groups: BTreeMap::new(),
+            offsets: BTreeMap::new(),
+            pending: HashMap::new(),
+            misplaced: MisplacedRecords::default(),
+            partitioned_as_kafka_until: HashMap::new(),
+            unknown_records: 0,
+        }
+    }
+
+    /// Whether some records belong to another partition.
+    pub fn has_misplaced(&self) -> bool {
+        self.misplaced.ids().next().is_some()
+    }
+
+    /// Applies the records of a batch.
+    ///
+    /// # Errors
+    /// The batch or a record is damaged or of an unknown format.
+    pub fn apply(
+        &mut self,
+        batch: &Batch,
+        settings: &ConsumerGroupSettings,
+    ) -> Result<(), LoadError<RecordError>> {
+        let header = batch.header();
+        if header.is_control() {
+            for record in records(batch, DECOMPRESSED_AT_MOST)? {
+                if let Some(commit) = marker_commits(&record?) {
+                    self.end_transaction(header.producer_id, commit);
+                }
+            }
+            return Ok(());
+        }
+        let producer_id = header.is_transactional().then_some(header.producer_id);
+        for record in records(batch, DECOMPRESSED_AT_MOST)? {
+            let record = record?;
+            let moved = is_moved(&record);
+            let Some(key) = record.key else { continue };
+            let decoded = CoordinatorRecord::decode(key.clone(), record.value)
+                .map_err(|source| LoadError::Record { offset: record.offset, source })?;
+            if let Some(id) = decoded.group() {
+                if self.partitioner.partition_for(id) != self.leadership.index() {
+                    self.misplaced.note(&key, id, producer_id, moved);
+                    continue;
+                }
+                if !moved && self.partitioner.differs_in_old_klog(id) {
+                    let epoch = header.partition_leader_epoch;
+                    let until = self.partitioned_as_kafka_until.entry(epoch).or_insert(i64::MIN);
+                    *until = record.timestamp.max(*until);
+                }
+            }
+            self.replay(decoded, producer_id, record.offset, settings);
+        }
+        Ok(())
+    }
+
+    /// Applies a record at position `offset`.
+    pub fn replay(
+        &mut self,
+        record: CoordinatorRecord,
+        producer_id: Option<i64>,
+        offset: i64,
+        settings: &ConsumerGroupSettings,
+    ) {
+        match record {
+            CoordinatorRecord::Group(id, Some(group)) => {
+                self.classic_groups.insert(id, group);
+            }
+            CoordinatorRecord::Group(id, None) => drop(self.classic_groups.remove(&id)),
+            CoordinatorRecord::Offset(id, partition, committed) => {
+                let offsets = self.offsets.entry(id.clone()).or_default();
+                match (committed, producer_id) {
+                    (None, _) => offsets.remove(&partition),
+                    (Some(committed), None) => offsets.set(partition, committed, offset),
+                    (Some(committed), Some(producer_id)) => {
+                        offsets.set_pending(producer_id, partition, committed, offset);
+                        self.pending.entry(producer_id).or_default().insert(id);
+                    }
+                }
+            }
+            CoordinatorRecord::Consumer(id, record) => {
+                let create = || ConsumerGroup::new(id.clone(), settings.clone());
+                let group = self.consumer_groups.entry(id.clone()).or_insert_with(create);
+                group.replay(&record);
+            }
+            CoordinatorRecord::Unknown(_) => self.unknown_records += 1,
+        }
+    }
+
+    fn end_transaction(&mut self, producer_id: i64, commit: bool) {
+        self.misplaced.end_transaction(producer_id, commit);
+        for id in self.pending.remove(&producer_id).into_iter().flatten() {
+            self.offsets.entry(id).or_default().end_transaction(producer_id, commit);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! The partitions of a coordinator's topic that this broker leads, each with the state that the
+//! coordinator has loaded from it. Losing the leadership drops the state, and with it every request
+//! that is parked there.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+
+use super::id_partitioner::IdPartitioner;
+use super::leadership::Leadership;
+use super::topic::{CoordinatorTopic, LoadError, read_all};
+use crate::base::{ErrorCode, with_causes};
+use crate::partition::{Slot, Storage};
+use crate::record::Batch;
+
+/// The partitions of a coordinator's topic as they are now.
+#[derive(Debug, Default)]
+pub struct PartitionsNow {
+    /// The number of partitions; 0 if the topic does not exist.
+    pub count: usize,
+    pub led: Vec<Leadership>,
+    /// Partitions that this broker should lead, but cannot open.
+    pub offline: Vec<i32>,
+}
+
+impl PartitionsNow {
+    /// The partitions of a coordinator's topic that this broker leads now.
+    pub fn of(storage: &Storage, topic: CoordinatorTopic) -> PartitionsNow {
+        let mut now = PartitionsNow::default();
+        let Some(logs) = storage.partitions.topic(topic.name()) else { return now };
+        let image = storage.image();
+        let records = image.topic_by_id(logs.id).map_or(&[][..], |topic| &topic.partitions);
+        now.count = logs.slots.len();
+        for (index, slot) in (0..).zip(&logs.slots) {
+            match slot {
+                Slot::Online(partition) => now.led.extend(Leadership::of(partition)),
+                Slot::Remote => {}
+                Slot::Offline(_) => {
+                    let record = records.iter().find(|record| record.partition_id == index);
+                    if record.is_some_and(|record| record.leader == storage.config.node_id) {
+                        now.offline.push(index);
+                    }
+                }
+            }
+        }
+        now
+    }
+}
+
+#[derive(Debug)]
+struct LedPartition<S> {
+    /// `None` if the log is offline.
+    leadership: Option<Leadership>,
+    /// The state, or the error for requests until it is loaded.
+    state: Result<Arc<S>, ErrorCode>,
+}
+
+/// The led partitions with their states `S`.
+#[derive(Debug)]
+pub struct LedPartitions<S>(RwLock<Led<S>>);
+
+#[derive(Debug)]
+struct Led<S> {
+    /// `None` until the topic exists.
+    partitioner: Option<IdPartitioner>,
+    by_index: BTreeMap<i32, LedPartition<S>>,
+}
+
+impl<S> Default for LedPartitions<S> {
+    fn default() -> LedPartitions<S> {
+        LedPartitions(RwLock::new(Led { partitioner: None, by_index: BTreeMap::new() }))
+    }
+}
+
+impl<S> LedPartitions<S> {
+    /// Takes note of won and lost leaderships: drops the state of partitions that this broker no
+    /// longer leads, and returns those to load. `read` is called once no other change is under way.
+    ///
+    /// More partitions mean that ids belong to other ones. All of them are loaded again then.
+    pub fn follow(&self, read: impl FnOnce() -> PartitionsNow) -> Vec<Leadership> {
+        let mut led = self.0.write();
+        let PartitionsNow { count, led: now, offline } = read();
+        let partitioner = IdPartitioner::new(count);
+        let is_same_count = led.partitioner == partitioner;
+        let mut before = std::mem::take(&mut led.by_index);
+        led.partitioner = partitioner;
+        let mut to_load = Vec::new();
+        for leadership in now {
+            let index = leadership.index();
+            let known = before.get(&index).and_then(|known| known.leadership.as_ref());
+            if is_same_count
+                && known.is_some_and(|known| known.is(&leadership))
+                && let Some(unchanged) = before.remove(&index)
+            {
+                led.by_index.insert(index, unchanged);
+                continue;
+            }
+            to_load.push(leadership.clone());
+            let state = Err(ErrorCode::CoordinatorLoadInProgress);
+            led.by_index.insert(index, LedPartition { leadership: Some(leadership), state });
+        }
+        for index in offline {
+            let state = Err(ErrorCode::CoordinatorNotAvailable);
+            led.by_index.insert(index, LedPartition { leadership: None, state });
+        }
+        drop(led);
+        // Answers parked requests, so without the lock.
+        drop(before);
+        to_load
+    }
+
+    /// Passes each batch of a partition to `replay`, up to the log end offset. Returns false if that
+    /// fails, or if the leadership is not the newest one any more. Blocking.
+    pub fn replay<E: std::error::Error + 'static>(
+        &self,
+        leadership: &Leadership,
+        mut replay: impl FnMut(&Batch) -> Result<(), LoadError<E>>,
+    ) -> bool {
+        let read = read_all(&leadership.partition, |batch| match self.is_current(leadership) {
+            true => replay(batch),
+            false => Err(LoadError::Superseded),
+        });
+        if let Err(error) = &read
+            && self.loaded(leadership, Err(ErrorCode::CoordinatorNotAvailable))
+        {
+            tracing::error!(
+                partition = %leadership.partition.id,
+                error = %with_causes(error),
+                "cannot load this partition; its groups or transactions are unavailable until it is repaired"
+            );
+        }
+        read.is_ok()
+    }
+
+    /// Marks a loaded partition as loading again.
+    pub fn reload(&self, index: i32) -> Option<Leadership> {
+        let mut led = self.0.write();
+        let partition = led.by_index.get_mut(&index)?;
+        let leadership = partition.leadership.clone()?;
+        let before =
+            std::mem::replace(&mut partition.state, Err(ErrorCode::CoordinatorLoadInProgress));
+        drop(led);
+        drop(before);
+        Some(leadership)
+    }
+
+    /// Whether a leadership is still the newest one of its partition.
+    pub fn is_current(&self, leadership: &Leadership) -> bool {
+        let led = self.0.read();
+        let newest = led.by_index.get(&leadership.index()).and_then(|it| it.leadership.as_ref());
+        newest.is_some_and(|newest| newest.is(leadership))
+    }
+
+    /// Serves a partition from now on, or refuses it with an error. Returns false, and changes
+    /// nothing, if a newer leadership or a loss of the leadership has superseded this one.
+    pub fn loaded(&self, leadership: &Leadership, state: Result<Arc<S>, ErrorCode>) -> bool {
+        let mut led = self.0.write();
+        let partition = led.by_index.get_mut(&leadership.index());
+        let is_newest = |it: &&mut LedPartition<S>| {
+            it.leadership.as_ref().is_some_and(|newest| newest.is(leadership))
+        };
+        match partition.filter(is_newest) {
+            Some(partition) => partition.state = state,
+            None => return false,
+        }
+        true
+    }
+
+    /// The partition number of an id; `None` if the topic does not exist.
+    pub fn partition_for(&self, id: &str) -> Option<i32> {
+        Some(self.0.read().partitioner?.partition_for(id))
+    }
+
+    pub fn partitioner(&self) -> Option<IdPartitioner> {
+        self.0.read().partitioner
+    }
+
+    /// The state of the partition that an id belongs to.
+    ///
+    /// # Errors
+    /// NOT_COORDINATOR if another broker leads the partition; COORDINATOR_LOAD_IN_PROGRESS;
+    /// COORDINATOR_NOT_AVAILABLE if the topic does not exist or the partition cannot be read.
+    pub fn find(&self, id: &str) -> Result<Arc<S>, ErrorCode> {
+        let led = self.0.read();
+        let partitioner = led.partitioner.ok_or(ErrorCode::CoordinatorNotAvailable)?;
+        led.at(partitioner.partition_for(id))
+    }
+
+    /// The state of a partition.
+    ///
+    /// # Errors
+    /// As [`LedPartitions::find`].
+    pub fn at(&self, index: i32) -> Result<Arc<S>, ErrorCode> {
+        self.0.read().at(index)
+    }
+
+    /// The states of all loaded partitions.
+    pub fn all(&self) -> Vec<Arc<S>> {
+        let led = self.0.read();
+        led.by_index
+            .values()
+            .filter_map(|partition| partition.state.as_ref().ok().cloned())
+            .collect()
+    }
+
+    /// Whether some partitions cannot be read.
+    pub fn has_unavailable(&self) -> bool {
+        self.0
+            .read()
+            .by_index
+            .values()
+            .any(|partition| matches!(partition.state, Err(ErrorCode::CoordinatorNotAvailable)))
+    }
+
+    /// Whether some partitions are not loaded yet.
+    pub fn is_loading(&self) -> bool {
+        let is_loading = |partition: &LedPartition<S>| {
+            matches!(partition.state, Err(ErrorCode::CoordinatorLoadInProgress))
+        };
+        self.0.read().by_index.values().any(is_loading)
+    }
+}
+
+impl<S> Led<S> {
+    fn at(&self, index: i32) -> Result<Arc<S>, ErrorCode> {
+        self.by_index.get(&index).ok_or(ErrorCode::NotCoordinator)?.state.clone()
+    }
+}
+
+#[cfg(test)]
+#[path = "led_partitions_tests.rs"]
+mod tests;

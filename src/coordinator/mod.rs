@@ -1,0 +1,24 @@
+//! Coordinates groups and transactions. Each coordinator keeps its state in a compacted topic, and
+//! serves the ids of the partitions that this broker leads. [`led_partitions`] loads and drops that
+//! state, [`leadership`] appends to it, and the state machines of `group` and `txn` decide.
+
+mod groups;
+mod id_partitioner;
+mod leadership;
+mod led_partitions;
+mod producer_ids;
+mod relocation;
+mod topic;
+mod txns;
+
+pub use self::groups::{
+    CommittedInGroup, GroupCoordinator, GroupDescription, OffsetCommit, OffsetsTransaction,
+    copy_text, existing_partition,
+};
+pub use self::leadership::{Durable, TxnRefusal, begin_verification, until_durable};
+pub use self::producer_ids::ProducerIds;
+pub use self::topic::CoordinatorTopic;
+pub use self::txns::{
+    Admission, InTransaction, ListedTransaction, Marker, MarkerWriter, PendingAdmission,
+    TransactionCoordinator, TransactionFilter,
+};

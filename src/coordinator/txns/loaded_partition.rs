@@ -1,0 +1,99 @@
+//! The state that one partition of `__transaction_state` holds, as its records say.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use bytestring::ByteString;
+
+use crate::base::TopicPartition;
+use crate::coordinator::id_partitioner::IdPartitioner;
+use crate::coordinator::leadership::Leadership;
+use crate::coordinator::relocation::{MisplacedRecords, is_moved};
+use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError};
+use crate::record::{Batch, records};
+use crate::txn::{RecordError, Transaction, TxnVersion, decode};
+
+/// The recorded outcome of a transaction.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// The epoch of the markers.
+    pub epoch: i16,
+    pub commit: bool,
+    pub partitions: BTreeSet<TopicPartition>,
+    /// The time of the decision, in ms.
+    pub at: i64,
+    /// Whether the markers have a newer epoch than the transaction's records (KIP-890).
+    pub bumps_epoch: bool,
+}
+
+/// The state that one partition of `__transaction_state` holds.
+pub(super) struct LoadedPartition {
+    pub leadership: Leadership,
+    partitioner: IdPartitioner,
+    pub transactions: BTreeMap<ByteString, Transaction>,
+    /// The last outcome of each producer's transactions, by producer id.
+    pub outcomes: HashMap<i64, Outcome>,
+    /// Records of ids that belong to another partition.
+    pub misplaced: MisplacedRecords,
+    /// The newest state of those ids.
+    pub misplaced_transactions: BTreeMap<ByteString, Transaction>,
+}
+
+impl LoadedPartition {
+    /// Begins without records.
+    pub fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
+        LoadedPartition {
+            leadership,
+            partitioner,
+            transactions: BTreeMap::new(),
+            outcomes: HashMap::new(),
+            misplaced: MisplacedRecords::default(),
+            misplaced_transactions: BTreeMap::new(),
+        }
+    }
+
+    /// Applies the records of a batch.
+    ///
+    /// # Errors
+    /// The batch or a record is damaged or of an unknown format.
+    pub fn apply(&mut self, batch: &Batch) -> Result<(), LoadError<RecordError>> {
+        if batch.header().is_control() {
+            return Ok(());
+        }
+        for record in records(batch, DECOMPRESSED_AT_MOST)? {
+            let record = record?;
+            let moved = is_moved(&record);
+            let Some(key) = record.key else { continue };
+            let decoded = decode(key.clone(), record.value)
+                .map_err(|source| LoadError::Record { offset: record.offset, source })?;
+            let Some((id, state)) = decoded else { continue };
+            state.iter().for_each(|state| self.note_outcome(state));
+            let index = self.leadership.index();
+            let is_misplaced = self.partitioner.partition_for(&id) != index;
+            if is_misplaced {
+                self.misplaced.note(&key, &id, None, moved);
+            }
+            let transactions = match is_misplaced {
+                true => &mut self.misplaced_transactions,
+                false => &mut self.transactions,
+            };
+            match state {
+                Some(state) => drop(transactions.insert(id, state)),
+                None => drop(transactions.remove(&id)),
+            }
+        }
+        Ok(())
+    }
+
+    fn note_outcome(&mut self, transaction: &Transaction) {
+        if transaction.state.is_ending() {
+            let outcome = Outcome {
+                epoch: transaction.epoch,
+                commit: transaction.state.commits(),
+                partitions: transaction.partitions.clone(),
+                at: transaction.updated_at,
+                bumps_epoch: transaction.client_version >= TxnVersion::V2,
+            };
+            self.outcomes.insert(transaction.producer_id, outcome);
+        }
+    }
+}
