@@ -2,7 +2,7 @@
 
 use crate::cluster::Registered;
 use crate::config::BrokerConfig;
-use crate::meta::records::nodes::{BrokerFeature, RegisterBrokerRecord};
+use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::meta::{
     Answer, BROKER_FEATURES, ClusterAnswer, ClusterCommand, Command, Joining, proven_epoch,
 };
@@ -19,18 +19,12 @@ pub async fn register_own(
     own: &Registered,
 ) -> Result<i64, SubmitError> {
     let broker_epoch = store.status().high_watermark;
-    let feature = |(name, min, max): &(&str, i16, i16)| BrokerFeature {
-        name: (*name).into(),
-        min_supported_version: *min,
-        max_supported_version: *max,
-        ..Default::default()
-    };
     let broker = RegisterBrokerRecord {
         broker_id: config.node_id,
         incarnation_id: own.incarnation,
         broker_epoch,
         end_points: own.endpoints.clone(),
-        features: BROKER_FEATURES.iter().map(feature).collect(),
+        features: BROKER_FEATURES.map(Into::into).into(),
         // The record's default is an empty name.
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: own.log_dirs.clone(),

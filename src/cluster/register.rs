@@ -8,7 +8,7 @@ use crate::meta::records::nodes::BrokerEndpoint;
 use crate::meta::{BROKER_FEATURES, Image};
 use crate::quorum::{ControllerLink, MetadataStore};
 use crate::wire::UnknownTags;
-use crate::wire::broker_registration::{BrokerRegistrationRequest, Feature, Listener};
+use crate::wire::broker_registration::BrokerRegistrationRequest;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause between two attempts.
@@ -18,11 +18,11 @@ const RETRY: Duration = Duration::from_millis(500);
 #[derive(Debug, thiserror::Error)]
 pub enum RegisterError {
     /// The cluster uses features that klog does not have.
-    #[error("the cluster uses features that klog does not support; if no client needs them, disable them and start klog again: kafka-features.sh --bootstrap-server HOST:PORT downgrade {}", .0.iter().map(|(name, level)| format!("--feature {name}={level}")).collect::<Vec<_>>().join(" "))]
+    #[error("the cluster uses features that klog does not support; if no client needs them, disable them and start klog again: klog cluster features -b HOST:PORT {}", .0.iter().map(|(name, level)| format!("--set {name}={level}")).collect::<Vec<_>>().join(" "))]
     Features(Vec<(String, i16)>),
     /// The cluster uses a feature at a level that klog does not have, and the metadata do not tell
     /// which one: it may be below klog's range.
-    #[error("the cluster uses a feature at a level that klog does not support; compare the levels that kafka-features.sh --bootstrap-controller HOST:PORT describe shows with klog's: {}", BROKER_FEATURES.map(|(name, min, max)| format!("{name} {min} to {max}")).join(", "))]
+    #[error("the cluster uses a feature at a level that klog does not support; compare the levels that `klog cluster features -b HOST:PORT` shows with klog's: {}", BROKER_FEATURES.map(|(name, min, max)| format!("{name} {min} to {max}")).join(", "))]
     FeatureLevel,
     #[error("the controller refused this broker: {0}")]
     Refused(ErrorCode),
@@ -78,25 +78,12 @@ async fn send(
     controller: &ControllerLink,
     broker: &Registered,
 ) -> Result<i64, RegisterError> {
-    let listener = |at: &BrokerEndpoint| Listener {
-        name: at.name.clone(),
-        host: at.host.clone(),
-        port: at.port,
-        security_protocol: at.security_protocol,
-        ..Default::default()
-    };
-    let feature = |(name, min, max): &(&str, i16, i16)| Feature {
-        name: (*name).into(),
-        min_supported_version: *min,
-        max_supported_version: *max,
-        ..Default::default()
-    };
     let request = BrokerRegistrationRequest {
         broker_id: config.node_id,
         cluster_id: broker.cluster_id.as_str().into(),
         incarnation_id: broker.incarnation,
-        listeners: broker.endpoints.iter().map(listener).collect(),
-        features: BROKER_FEATURES.iter().map(feature).collect(),
+        listeners: broker.endpoints.iter().map(Into::into).collect(),
+        features: BROKER_FEATURES.map(Into::into).into(),
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: broker.log_dirs.clone(),
         previous_broker_epoch: broker.previous_epoch,

@@ -137,7 +137,7 @@ broker_config! {
     "listener.security.protocol.map", List, "empty", security_protocols: Vec<(String, SecurityProtocol)>, |v| protocols(v)?, show |it| it.iter().map(|(name, protocol)| format!("{name}:{protocol}")).collect::<Vec<_>>().join(","),
         "The protocols of listeners that are not named after their protocol, as `NAME:PLAINTEXT`, separated by commas. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.";
     "listeners", List, "PLAINTEXT://127.0.0.1:9092", listeners: Vec<Listener>, |v| Listener::parse_all(v)?, show |it| join(it),
-        "The addresses on which klog accepts connections, as `NAME://host:port`, separated by commas. The name is a protocol, PLAINTEXT or SSL, or stands in `listener.security.protocol.map`.";
+        "The addresses on which klog accepts connections, as `NAME://host:port`, separated by commas. The name is a protocol, such as PLAINTEXT or SASL_SSL, or stands in `listener.security.protocol.map`.";
     "log.cleaner.backoff.ms", Long, "15000" [Dynamic], cleaner_backoff_ms: i64, |v| number(v, 0, LONG)?,
         "How long an idle cleaner thread waits before it looks for work again, in ms.";
     "log.cleaner.dedupe.buffer.size", Long, "134217728" " (128 MiB)" [Dynamic], cleaner_dedupe_bytes: u64, |v| number(v, 1024, LONG)? as u64,

@@ -6,25 +6,13 @@ use std::collections::BTreeMap;
 
 use super::broker::BrokerConfig;
 use super::kafka_broker_keys::kafka_broker_key;
-use super::key::{Key, Kind};
-use super::spec::{KeySpec, Valid};
+use super::key::Kind;
+use super::spec::{KeySpec, Valid, key};
 use super::value::{InvalidValue, list};
 
 const SHARE: &str = "For share groups, which klog does not support. Stored without effect.";
 const STREAMS: &str = "For streams groups, which klog does not support. Stored without effect.";
 const OFFLOAD: &str = "Computes assignments in a separate thread. klog always computes them at once. Stored without effect.";
-
-const fn key(
-    name: &'static str,
-    kind: Kind,
-    default: &'static str,
-    valid: Valid,
-    broker_key: Option<&'static str>,
-    doc: &'static str,
-) -> KeySpec {
-    let key = Key { name, kind, doc, dynamic: true };
-    KeySpec { key, default: Some(default), valid, broker_key, internal: false }
-}
 
 const fn internal(spec: KeySpec) -> KeySpec {
     KeySpec { internal: true, ..spec }
@@ -63,73 +51,6 @@ pub const GROUP_KEYS: &[KeySpec] = &[
     key("streams.rack.aware.assignment.tags", Kind::List, "", Valid::By(distinct), Some("group.streams.rack.aware.assignment.tags"), STREAMS),
     key("streams.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.streams.session.timeout.ms"), STREAMS),
     internal(key("streams.task.offset.interval.ms", Kind::Int, "60000", Valid::AtLeast(1), Some("group.streams.task.offset.interval.ms"), STREAMS)),
-];
-
-/// The broker's keys that limit a group's value: minimum and maximum.
-const BOUNDS: &[(&str, Option<&str>, Option<&str>)] = &[
-    (
-        "consumer.assignment.interval.ms",
-        Some("group.consumer.min.assignment.interval.ms"),
-        Some("group.consumer.max.assignment.interval.ms"),
-    ),
-    (
-        "consumer.heartbeat.interval.ms",
-        Some("group.consumer.min.heartbeat.interval.ms"),
-        Some("group.consumer.max.heartbeat.interval.ms"),
-    ),
-    (
-        "consumer.session.timeout.ms",
-        Some("group.consumer.min.session.timeout.ms"),
-        Some("group.consumer.max.session.timeout.ms"),
-    ),
-    (
-        "share.assignment.interval.ms",
-        Some("group.share.min.assignment.interval.ms"),
-        Some("group.share.max.assignment.interval.ms"),
-    ),
-    (
-        "share.delivery.count.limit",
-        Some("group.share.min.delivery.count.limit"),
-        Some("group.share.max.delivery.count.limit"),
-    ),
-    (
-        "share.heartbeat.interval.ms",
-        Some("group.share.min.heartbeat.interval.ms"),
-        Some("group.share.max.heartbeat.interval.ms"),
-    ),
-    (
-        "share.partition.max.record.locks",
-        Some("group.share.min.partition.max.record.locks"),
-        Some("group.share.max.partition.max.record.locks"),
-    ),
-    (
-        "share.record.lock.duration.ms",
-        Some("group.share.min.record.lock.duration.ms"),
-        Some("group.share.max.record.lock.duration.ms"),
-    ),
-    (
-        "share.session.timeout.ms",
-        Some("group.share.min.session.timeout.ms"),
-        Some("group.share.max.session.timeout.ms"),
-    ),
-    (
-        "streams.assignment.interval.ms",
-        Some("group.streams.min.assignment.interval.ms"),
-        Some("group.streams.max.assignment.interval.ms"),
-    ),
-    (
-        "streams.heartbeat.interval.ms",
-        Some("group.streams.min.heartbeat.interval.ms"),
-        Some("group.streams.max.heartbeat.interval.ms"),
-    ),
-    ("streams.num.standby.replicas", None, Some("group.streams.max.standby.replicas")),
-    ("streams.num.warmup.replicas", None, Some("group.streams.max.warmup.replicas")),
-    (
-        "streams.session.timeout.ms",
-        Some("group.streams.min.session.timeout.ms"),
-        Some("group.streams.max.session.timeout.ms"),
-    ),
-    ("streams.task.offset.interval.ms", Some("group.streams.min.task.offset.interval.ms"), None),
 ];
 
 /// Pairs of session timeout and heartbeat interval. The timeout must be longer.
@@ -231,11 +152,15 @@ impl BrokerConfig {
         own.or_else(of_broker).or_else(default).unwrap_or_default()
     }
 
+    /// The broker's limits for a group's value. Those of `share.session.timeout.ms` are
+    /// `group.share.min.session.timeout.ms` and `group.share.max.session.timeout.ms`.
     fn group_bounds(&self, name: &str) -> (i64, i64) {
-        let found = BOUNDS.iter().find(|(key, ..)| *key == name);
-        let (_, least, most) = found.copied().unwrap_or((name, None, None));
-        let number = |key: Option<&str>| self.kafka_value(key?)?.trim().parse::<i64>().ok();
-        (number(least).unwrap_or(i64::MIN), number(most).unwrap_or(i64::MAX))
+        let bound = |which: &str| {
+            let (kind, rest) = name.split_once('.')?;
+            let key = format!("group.{kind}.{which}.{}", rest.trim_start_matches("num."));
+            self.kafka_value(&key)?.trim().parse::<i64>().ok()
+        };
+        (bound("min").unwrap_or(i64::MIN), bound("max").unwrap_or(i64::MAX))
     }
 
     /// The value of any broker key of Kafka, also of one without effect.

@@ -33,6 +33,19 @@ pub struct KeySpec {
     pub internal: bool,
 }
 
+/// A row of a table of keys.
+pub(super) const fn key(
+    name: &'static str,
+    kind: Kind,
+    default: &'static str,
+    valid: Valid,
+    broker_key: Option<&'static str>,
+    doc: &'static str,
+) -> KeySpec {
+    let key = Key { name, kind, doc, dynamic: true };
+    KeySpec { key, default: Some(default), valid, broker_key, internal: false }
+}
+
 impl KeySpec {
     /// Checks a value.
     ///

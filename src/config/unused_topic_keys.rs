@@ -2,23 +2,11 @@
 //! tiered storage and share groups does not need them. klog refuses a value that would hide
 //! records.
 
-use super::key::{Key, Kind};
-use super::spec::{KeySpec, Valid};
+use super::key::Kind;
+use super::spec::{KeySpec, Valid, key};
 use super::value::{InvalidValue, boolean};
 
 const REMOTE: &str = "For tiered storage, which klog does not support. Stored without effect.";
-
-const fn key(
-    name: &'static str,
-    kind: Kind,
-    default: &'static str,
-    valid: Valid,
-    broker_key: Option<&'static str>,
-    doc: &'static str,
-) -> KeySpec {
-    let key = Key { name, kind, doc, dynamic: true };
-    KeySpec { key, default: Some(default), valid, broker_key, internal: false }
-}
 
 /// The keys, by name.
 pub const UNUSED_TOPIC_KEYS: &[KeySpec] = &[

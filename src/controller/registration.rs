@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::Controller;
 use crate::meta::{BROKER_FEATURES, ClusterCommand};
 use crate::quorum::MetadataStore;
-use crate::wire::controller_registration::{ControllerRegistrationRequest, Feature, Listener};
+use crate::wire::controller_registration::ControllerRegistrationRequest;
 
 /// The pause between two attempts.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -34,25 +34,11 @@ pub async fn keep(controller: Arc<Controller>) {
 }
 
 fn registration(controller: &Controller) -> ControllerRegistrationRequest {
-    let own = &controller.endpoint;
-    let listener = Listener {
-        name: own.name.clone(),
-        host: own.host.clone(),
-        port: own.port,
-        security_protocol: own.security_protocol,
-        ..Default::default()
-    };
-    let feature = |(name, min, max): &(&str, i16, i16)| Feature {
-        name: (*name).into(),
-        min_supported_version: *min,
-        max_supported_version: *max,
-        ..Default::default()
-    };
     ControllerRegistrationRequest {
         controller_id: controller.store.node(),
         incarnation_id: controller.store.new_id(),
-        listeners: vec![listener],
-        features: BROKER_FEATURES.iter().map(feature).collect(),
+        listeners: vec![(&controller.endpoint).into()],
+        features: BROKER_FEATURES.map(Into::into).into(),
         ..Default::default()
     }
 }

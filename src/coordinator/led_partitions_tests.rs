@@ -4,6 +4,8 @@ use std::sync::Arc;
 use tokio::sync::oneshot;
 
 use super::*;
+use crate::base::LeaderEpoch;
+use crate::partition::Partition;
 use crate::partition::local::tests::{append_one, open};
 use crate::replica::Assignment;
 

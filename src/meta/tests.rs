@@ -1,6 +1,6 @@
 use super::brokers::{fence, take_leadership};
 use super::features::update_features;
-use super::records::nodes::{BrokerFeature, RegisterBrokerRecord};
+use super::records::nodes::RegisterBrokerRecord;
 use super::records::topics::PartitionChangeRecord;
 use super::*;
 use crate::base::{ErrorCode, TopicId};
@@ -11,13 +11,7 @@ fn id(byte: u8) -> TopicId {
 
 fn image() -> Image {
     let mut image = Image::default();
-    let feature = |(name, min, max): (&str, i16, i16)| BrokerFeature {
-        name: name.into(),
-        min_supported_version: min,
-        max_supported_version: max,
-        ..Default::default()
-    };
-    let features = BROKER_FEATURES.map(feature).into();
+    let features = BROKER_FEATURES.map(Into::into).into();
     let broker =
         RegisterBrokerRecord { broker_id: 1, fenced: false, features, ..Default::default() };
     apply(&mut image, &[broker.into()]);

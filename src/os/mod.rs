@@ -69,10 +69,11 @@ impl Os {
         String::from_utf8(id.to_vec()).ok().filter(|_| count == id.len())
     }
 
-    /// Random bytes for topic and directory ids; never all zero.
+    /// Random bytes for topic and directory ids. They are never all zero, and their text never
+    /// begins with `-`, which a command would take for an option.
     pub fn random_id(&self) -> [u8; 16] {
         let mut id = [0; 16];
-        while id == [0; 16] {
+        while id == [0; 16] || id[0] >> 2 == 62 {
             self.entropy.fill(&mut id);
         }
         id

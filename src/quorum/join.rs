@@ -10,7 +10,7 @@ use crate::config::Listener as Address;
 use crate::meta::{BROKER_FEATURES, RESERVATION_RACK};
 use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
 use crate::os::Os;
-use crate::wire::broker_registration::{BrokerRegistrationRequest, Feature, Listener};
+use crate::wire::broker_registration::{BrokerRegistrationRequest, Listener};
 use crate::wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
 use crate::wire::describe_quorum::{DescribeQuorumRequest, request};
 use crate::wire::unregister_broker::UnregisterBrokerRequest;
@@ -144,12 +144,6 @@ impl JoinableCluster {
         let os = Os::real();
         // The cluster's metadata show the broker with this name, and its id.
         let marker = format!("{RESERVATION_RACK}{}", TopicId(os.random_id()));
-        let feature = |(name, min, max): &(&str, i16, i16)| Feature {
-            name: (*name).into(),
-            min_supported_version: *min,
-            max_supported_version: *max,
-            ..Default::default()
-        };
         // A node that is asked names only brokers with the listener that it is asked on.
         let listener = |name: &String| Listener {
             name: name.as_str().into(),
@@ -162,7 +156,7 @@ impl JoinableCluster {
             cluster_id: self.cluster_id.clone(),
             incarnation_id: TopicId(os.random_id()),
             listeners: self.links.listeners.iter().map(listener).collect(),
-            features: BROKER_FEATURES.iter().map(feature).collect(),
+            features: BROKER_FEATURES.map(Into::into).into(),
             rack: Some(marker.as_str().into()),
             log_dirs: vec![TopicId(os.random_id())],
             ..Default::default()

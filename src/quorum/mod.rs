@@ -32,9 +32,8 @@ pub use first_users::{FirstUsersError, add_first_users};
 pub use format::{NewNode, format, format_with};
 pub use join::{JoinError, JoinLinks, JoinableCluster, find_cluster};
 pub use memory::{Memory, has_no_metadata, is_rejoining};
-pub use observer::find_cluster_id;
 pub use observer::{
-    ControllerError, ControllerLink, ControllerRequest, Observer, ObserverSettings,
+    ControllerError, ControllerLink, ControllerRequest, Observer, ObserverSettings, find_cluster_id,
 };
 pub use replay::ApplyError;
 pub use snapshot::{SnapshotError, SnapshotId};
@@ -44,6 +43,7 @@ pub use survivor::{Survivor, SurvivorError};
 
 use crate::base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
 use crate::meta::{Answer, Command, Image, Refused};
+use published::Published;
 
 /// The future answer to a submitted command.
 pub type Submitted = Pin<Box<dyn Future<Output = Result<Answer, SubmitError>> + Send>>;
@@ -101,13 +101,19 @@ pub struct Status {
 
 /// A store for the cluster's metadata.
 pub trait MetadataStore: Send + Sync + std::fmt::Debug {
-    fn image(&self) -> Arc<Image>;
+    fn published(&self) -> &Published;
+
+    fn image(&self) -> Arc<Image> {
+        self.published().applied.load().image.clone()
+    }
 
     /// Whether the image has all records that were committed when this node started.
     fn is_current(&self) -> bool;
 
     /// Changes whenever an image is published. The value counts them.
-    fn changes(&self) -> watch::Receiver<u64>;
+    fn changes(&self) -> watch::Receiver<u64> {
+        self.published().changes.subscribe()
+    }
 
     /// Decides on a command and commits the decision. Afterwards [`MetadataStore::image`] returns an
     /// image that contains it.
@@ -117,7 +123,9 @@ pub trait MetadataStore: Send + Sync + std::fmt::Debug {
     fn status(&self) -> Status;
 
     /// The end of the log that the image contains.
-    fn applied(&self) -> Offset;
+    fn applied(&self) -> Offset {
+        Offset::new(self.published().applied.load().end)
+    }
 
     /// The connection to the active controller; `None` for a node that is alone.
     fn controller(&self) -> Option<Arc<ControllerLink>>;

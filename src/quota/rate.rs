@@ -1,6 +1,7 @@
 //! The rate at which a client uses something.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 /// The windows that a rate is measured over.
 #[derive(Clone, Copy, Debug)]
@@ -51,14 +52,20 @@ impl SampledRate {
     /// How long the client pauses until its average is down to `limit` per second, in ms. 0 within
     /// the limit.
     pub fn pause_ms(&mut self, limit: f64, now_ms: i64, windows: Windows) -> i64 {
-        self.expire(now_ms, windows);
-        let used: f64 = self.samples.iter().map(|sample| sample.amount).sum();
-        let mut elapsed_ms = self.samples.front().map_or(0, |oldest| now_ms - oldest.start_ms);
+        let (used, oldest) = self.used(now_ms, windows).unwrap_or((0.0, now_ms..now_ms));
+        let mut elapsed_ms = now_ms - oldest.start;
         let missing = windows.count - 1 - elapsed_ms / windows.length_ms;
         elapsed_ms += missing.max(0).saturating_mul(windows.length_ms);
         // (rate - limit) / limit * elapsed
         let pause_ms = used / limit * 1000.0 - elapsed_ms.max(1) as f64;
         pause_ms.round().max(0.0) as i64
+    }
+
+    /// The use of all windows, and the times of the first and last use in the oldest.
+    pub fn used(&mut self, now_ms: i64, windows: Windows) -> Option<(f64, Range<i64>)> {
+        self.expire(now_ms, windows);
+        let oldest = self.samples.front()?;
+        Some((self.samples.iter().map(|it| it.amount).sum(), oldest.start_ms..oldest.last_ms))
     }
 
     /// Whether the client has used nothing lately.

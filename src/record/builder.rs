@@ -160,11 +160,6 @@ impl BatchBuilder {
         LENGTH_ATTRIBUTES_TIMESTAMP_OFFSET_COUNT + part_len(key) + part_len(value) + headers
     }
 
-    /// Sets the producer. Its sequence is known only when the batch is about to be sent.
-    pub fn set_producer(&mut self, producer: BatchProducer) {
-        self.options.producer = producer;
-    }
-
     /// Compresses the records and writes the header.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! The quota of throttled replication (KIP-73).
 
-use std::collections::VecDeque;
+use crate::quota::{SampledRate, Windows};
 
 /// Compares the rate of the last seconds with a limit.
 ///
@@ -10,26 +10,15 @@ use std::collections::VecDeque;
 pub struct ReplicationQuota {
     /// In bytes per second.
     limit: u64,
-    window_ms: i64,
-    /// How long a sample counts after its last bytes.
-    expiry_ms: i64,
-    /// Oldest first. Each begins at least one window after the one before.
-    samples: VecDeque<Sample>,
-}
-
-#[derive(Debug)]
-struct Sample {
-    start_ms: i64,
-    last_ms: i64,
-    bytes: u64,
+    windows: Windows,
+    rate: SampledRate,
 }
 
 impl ReplicationQuota {
     /// A quota without a limit.
     pub fn new(windows: i64, window_seconds: i64) -> ReplicationQuota {
-        let window_ms = window_seconds.saturating_mul(1000);
-        let expiry_ms = window_ms.saturating_mul(windows);
-        ReplicationQuota { limit: u64::MAX, window_ms, expiry_ms, samples: VecDeque::new() }
+        let windows = Windows::new(windows, window_seconds);
+        ReplicationQuota { limit: u64::MAX, windows, rate: SampledRate::default() }
     }
 
     /// Sets the limit in bytes per second.
@@ -39,42 +28,28 @@ impl ReplicationQuota {
 
     /// Counts replicated bytes. `now_ms` is a steady clock.
     pub fn record(&mut self, bytes: u64, now_ms: i64) {
-        self.expire(now_ms);
-        match self.samples.back_mut() {
-            Some(last) if now_ms - last.start_ms < self.window_ms => {
-                (last.last_ms, last.bytes) = (now_ms, last.bytes.saturating_add(bytes));
-            }
-            _ => self.samples.push_back(Sample { start_ms: now_ms, last_ms: now_ms, bytes }),
-        }
+        self.rate.record(bytes as f64, now_ms, self.windows);
     }
 
     /// How long throttled replicas have to wait, in ms; `None` while the rate is within the limit.
     /// The rate may still be above the limit then.
     pub fn wait_ms(&mut self, now_ms: i64) -> Option<i64> {
-        self.expire(now_ms);
-        let oldest = self.samples.front()?;
-        let elapsed_ms = (now_ms - oldest.start_ms).max(self.window_ms);
-        let bytes_ms = self.samples.iter().map(|it| u128::from(it.bytes)).sum::<u128>() * 1000;
+        let (bytes, oldest) = self.rate.used(now_ms, self.windows)?;
+        let elapsed_ms = (now_ms - oldest.start).max(self.windows.length_ms);
+        let bytes_ms = bytes as u128 * 1000;
         let limit = u128::from(self.limit);
         if bytes_ms <= limit * u128::from(elapsed_ms.unsigned_abs()) {
             return None;
         }
-        let expires_at = oldest.last_ms.saturating_add(self.expiry_ms);
+        let expires_at = oldest.end.saturating_add(self.windows.total_ms());
         let within_limit_at = match limit {
             0 => i64::MAX,
             _ => {
                 let needed_ms = i64::try_from(bytes_ms.div_ceil(limit)).unwrap_or(i64::MAX);
-                oldest.start_ms.saturating_add(needed_ms)
+                oldest.start.saturating_add(needed_ms)
             }
         };
         Some(within_limit_at.min(expires_at) - now_ms)
-    }
-
-    fn expire(&mut self, now_ms: i64) {
-        let is_old = |sample: &Sample| now_ms - sample.last_ms >= self.expiry_ms;
-        while self.samples.front().is_some_and(is_old) {
-            self.samples.pop_front();
-        }
     }
 }
 

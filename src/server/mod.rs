@@ -34,7 +34,7 @@ pub use self::listener_tls::{ListenerTlsError, SecuredListener};
 pub use self::loggers::{LevelError, Loggers};
 pub use self::node_links::NodeLinks;
 pub use self::origin::Origin;
-pub use self::quotas::{RequestQuota, Throttle, time_polls};
+pub use self::quotas::{RequestQuota, time_polls};
 pub use self::reply::{Answer, Reply};
 pub use self::request_stats::{ApiStats, CloseReason};
 pub use self::self_check::SelfRefusal;

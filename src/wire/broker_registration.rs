@@ -39,3 +39,10 @@ message! {
 }
 
 request!(BrokerRegistrationRequest => BrokerRegistrationResponse, "BrokerRegistration" 62, [0..=4], flexible 0);
+
+impl From<(&str, i16, i16)> for Feature {
+    fn from((name, min_supported_version, max_supported_version): (&str, i16, i16)) -> Self {
+        let name = name.into();
+        Self { name, min_supported_version, max_supported_version, ..Default::default() }
+    }
+}

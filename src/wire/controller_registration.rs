@@ -2,6 +2,8 @@
 
 use bytestring::ByteString;
 
+pub use super::broker_registration::{Feature, Listener};
+
 use super::Uuid;
 use super::macros::{message, request};
 
@@ -12,19 +14,6 @@ message! {
         zk_migration_ready: bool, [0..];
         listeners: Vec<Listener>, [0..];
         features: Vec<Feature>, [0..];
-    }
-
-    Listener {
-        name: ByteString, [0..];
-        host: ByteString, [0..];
-        port: u16, [0..];
-        security_protocol: i16, [0..];
-    }
-
-    Feature {
-        name: ByteString, [0..];
-        min_supported_version: i16, [0..];
-        max_supported_version: i16, [0..];
     }
 
     ControllerRegistrationResponse {

@@ -2,6 +2,8 @@
 
 use bytestring::ByteString;
 
+pub use super::alter_client_quotas::EntityData;
+
 use super::macros::{message, request};
 
 message! {
@@ -27,11 +29,6 @@ message! {
     EntryData {
         entity: Vec<EntityData>, [0..];
         values: Vec<ValueData>, [0..];
-    }
-
-    EntityData {
-        entity_type: ByteString, [0..];
-        entity_name: Option<ByteString>, [0..], nullable [0..], default Some(ByteString::new());
     }
 
     ValueData {

@@ -2,6 +2,8 @@
 
 use bytestring::ByteString;
 
+pub use super::begin_quorum_epoch::{LeaderEndpoint, NodeEndpoint, PartitionData, TopicData};
+
 use super::macros::{message, request};
 
 message! {
@@ -11,34 +13,10 @@ message! {
         leader_endpoints: Vec<LeaderEndpoint>, [1..], ignorable = true;
     }
 
-    LeaderEndpoint {
-        name: ByteString, [1..];
-        host: ByteString, [1..];
-        port: u16, [1..];
-    }
-
     EndQuorumEpochResponse {
         error_code: i16, [0..];
         topics: Vec<TopicData>, [0..];
         node_endpoints: Vec<NodeEndpoint>, [1..], tag 0 [1..];
-    }
-
-    TopicData {
-        topic_name: ByteString, [0..];
-        partitions: Vec<PartitionData>, [0..];
-    }
-
-    PartitionData {
-        partition_index: i32, [0..];
-        error_code: i16, [0..];
-        leader_id: i32, [0..];
-        leader_epoch: i32, [0..];
-    }
-
-    NodeEndpoint {
-        node_id: i32, [1..];
-        host: ByteString, [1..];
-        port: u16, [1..];
     }
 }
 

@@ -2,6 +2,8 @@
 
 use bytestring::ByteString;
 
+pub use super::begin_quorum_epoch::NodeEndpoint;
+
 use super::Records;
 use super::macros::{message, request};
 
@@ -23,12 +25,6 @@ message! {
     TopicSnapshot {
         name: ByteString, [0..];
         partitions: Vec<PartitionSnapshot>, [0..];
-    }
-
-    NodeEndpoint {
-        node_id: i32, [1..];
-        host: ByteString, [1..];
-        port: u16, [1..];
     }
 
     PartitionSnapshot {
@@ -57,6 +53,7 @@ message! {
 pub mod request {
     use bytestring::ByteString;
 
+    pub use super::SnapshotId;
     use crate::wire::{Uuid, message};
 
     message! {
@@ -71,11 +68,6 @@ pub mod request {
             snapshot_id: SnapshotId, [0..];
             position: i64, [0..];
             replica_directory_id: Uuid, [1..], tag 0 [1..], ignorable = true;
-        }
-
-        SnapshotId {
-            end_offset: i64, [0..];
-            epoch: i32, [0..];
         }
     }
 }

@@ -3,6 +3,8 @@
 
 use bytestring::ByteString;
 
+pub use super::alter_configs::AlterConfigsResourceResponse;
+
 use super::macros::{message, request};
 
 message! {
@@ -26,13 +28,6 @@ message! {
     IncrementalAlterConfigsResponse {
         throttle_time_ms: i32, [0..];
         responses: Vec<AlterConfigsResourceResponse>, [0..];
-    }
-
-    AlterConfigsResourceResponse {
-        error_code: i16, [0..];
-        error_message: Option<ByteString>, [0..], nullable [0..], default Some(ByteString::new());
-        resource_type: i8, [0..];
-        resource_name: ByteString, [0..];
     }
 }
 

@@ -3,6 +3,8 @@
 
 use bytestring::ByteString;
 
+pub use super::add_raft_voter::Listener;
+
 use super::Uuid;
 use super::macros::{message, request};
 
@@ -14,12 +16,6 @@ message! {
         voter_directory_id: Uuid, [0..];
         listeners: Vec<Listener>, [0..];
         k_raft_version_feature: KRaftVersionFeature, [0..];
-    }
-
-    Listener {
-        name: ByteString, [0..];
-        host: ByteString, [0..];
-        port: u16, [0..];
     }
 
     KRaftVersionFeature {

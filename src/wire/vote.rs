@@ -2,6 +2,8 @@
 
 use bytestring::ByteString;
 
+pub use super::begin_quorum_epoch::NodeEndpoint;
+
 use super::macros::{message, request};
 
 message! {
@@ -28,12 +30,6 @@ message! {
         leader_id: i32, [0..];
         leader_epoch: i32, [0..];
         vote_granted: bool, [0..];
-    }
-
-    NodeEndpoint {
-        node_id: i32, [1..];
-        host: ByteString, [1..];
-        port: u16, [1..];
     }
 }
 

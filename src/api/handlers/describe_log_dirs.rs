@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::api::dispatch::Call;
 use crate::api::node::Node;
 use crate::base::ErrorCode;
-use crate::log::LogDir;
+use crate::log::{Log, LogDir};
 use crate::partition::{FutureLog, Partition};
 use crate::server::Reply;
 use crate::wire::Fields as _;
@@ -76,7 +76,7 @@ fn describe_dir(node: &Node, dir: &Arc<LogDir>, placed: &[Placed]) -> DescribeLo
                 partition_size: signed(partition.log().size_bytes()),
                 ..Default::default()
             }),
-            Some(future) => describe_future(partition, future),
+            Some(future) => Some(describe_future(partition, future)),
             None => None,
         };
         let partition_index = partition.id.partition.get();
@@ -101,15 +101,17 @@ fn describe_dir(node: &Node, dir: &Arc<LogDir>, placed: &[Placed]) -> DescribeLo
     }
 }
 
-/// The copy of a partition that is being moved.
-fn describe_future(partition: &Partition, future: &FutureLog) -> Option<DescribeLogDirsPartition> {
-    let (size, end) = future.with_log(|log| (log.size_bytes(), log.end()))?;
-    Some(DescribeLogDirsPartition {
+/// The copy of a partition that is being moved. If the move has just ended, the copy is described
+/// once more: a client would take its absence for a failure.
+fn describe_future(partition: &Partition, future: &FutureLog) -> DescribeLogDirsPartition {
+    let state = |log: &Log| (log.size_bytes(), log.end());
+    let (size, end) = future.with_log(|log| state(log)).unwrap_or_else(|| state(&partition.log()));
+    DescribeLogDirsPartition {
         partition_size: signed(size),
         offset_lag: (partition.log().end().get() - end.get()).max(0),
         is_future_key: true,
         ..Default::default()
-    })
+    }
 }
 
 fn signed(bytes: u64) -> i64 {

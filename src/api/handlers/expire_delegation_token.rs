@@ -1,7 +1,7 @@
 //! ExpireDelegationToken (key 40), v1 to v2. Lets a token expire sooner, or deletes it
 //! (KIP-48).
 
-use super::common::tokens::{NO_TIME, check_client, find, submit};
+use super::common::tokens::set_expiry;
 use crate::api::dispatch::Call;
 use crate::meta::TokenChange;
 use crate::server::Reply;
@@ -12,20 +12,10 @@ use crate::wire::expire_delegation_token::{
 pub fn handle(call: Call<ExpireDelegationTokenRequest>) -> Reply<ExpireDelegationTokenResponse> {
     let Call { node, origin, request, .. } = call;
     Reply::later(async move {
-        let changed = match check_client(&origin) {
-            Ok(()) => {
-                let (id, by) = (find(&node, &request.hmac.0), origin.principal);
-                let period_ms = request.expiry_time_period_ms;
-                submit(&node, TokenChange::Expire { id, by, period_ms }).await
-            }
-            Err(code) => Err(code),
-        };
-        let mut response =
-            ExpireDelegationTokenResponse { expiry_timestamp_ms: NO_TIME, ..Default::default() };
-        match changed {
-            Ok(token) => response.expiry_timestamp_ms = token.expiration_timestamp,
-            Err(code) => response.error_code = code.to_wire(),
-        }
-        response
+        let period_ms = request.expiry_time_period_ms;
+        let change = |id, by| TokenChange::Expire { id, by, period_ms };
+        let (error_code, expiry_timestamp_ms) =
+            set_expiry(&node, origin, &request.hmac.0, change).await;
+        ExpireDelegationTokenResponse { error_code, expiry_timestamp_ms, ..Default::default() }
     })
 }

@@ -3,16 +3,14 @@
 //! resource twice is an error. Resources are topics, brokers (KIP-226), groups, and a broker's log
 //! levels (KIP-412).
 
-use super::common::alter_resource::change;
-use super::common::api_error::{ApiError, error_fields};
-use crate::api::authorization::repeated;
+use super::common::alter_resource::change_each;
+use super::common::api_error::ApiError;
 use crate::api::dispatch::Call;
 use crate::base::ErrorCode;
 use crate::meta::ConfigOp;
 use crate::server::Reply;
 use crate::wire::incremental_alter_configs::{
-    AlterConfigsResource, AlterConfigsResourceResponse, AlterableConfig,
-    IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
+    AlterableConfig, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
 };
 
 pub fn handle(
@@ -20,34 +18,13 @@ pub fn handle(
 ) -> Reply<IncrementalAlterConfigsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
-        let name = |resource: &AlterConfigsResource| {
-            (resource.resource_type, resource.resource_name.clone())
-        };
-        let duplicates = repeated(request.resources.iter().map(name));
-        let mut responses = Vec::new();
-        for resource in request.resources {
-            let changes: Result<Vec<_>, ApiError> =
-                resource.configs.iter().map(parse_change).collect();
-            let outcome = match changes {
-                _ if duplicates.contains(&name(&resource)) => Err(ApiError::new(
-                    ErrorCode::InvalidRequest,
-                    "the request names this resource twice",
-                )),
-                Ok(changes) => {
-                    let which = (resource.resource_type, &*resource.resource_name);
-                    change(&node, which, changes, false, request.validate_only).await
-                }
-                Err(failure) => Err(failure),
-            };
-            let (error_code, error_message) = error_fields(&outcome);
-            responses.push(AlterConfigsResourceResponse {
-                error_code,
-                error_message,
-                resource_type: resource.resource_type,
-                resource_name: resource.resource_name,
-                ..Default::default()
-            });
-        }
+        let wanted = request.resources.iter().map(|it| {
+            (
+                (it.resource_type, it.resource_name.clone()),
+                it.configs.iter().map(parse_change).collect(),
+            )
+        });
+        let responses = change_each(&node, wanted.collect(), false, request.validate_only).await;
         IncrementalAlterConfigsResponse { responses, ..Default::default() }
     })
 }

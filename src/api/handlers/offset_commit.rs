@@ -148,25 +148,9 @@ fn respond(outcomes: Outcomes) -> OffsetCommitResponse {
 
 impl Guarded for OffsetCommitRequest {
     fn authorize(&mut self, access: &Access) -> Checked<OffsetCommitResponse> {
-        let refusal = |(topic, error_code): (OffsetCommitRequestTopic, i16)| {
-            let partitions =
-                topic.partitions.iter().map(|partition| OffsetCommitResponsePartition {
-                    partition_index: partition.partition_index,
-                    error_code,
-                    ..Default::default()
-                });
-            OffsetCommitResponseTopic {
-                partitions: partitions.collect(),
-                name: topic.name,
-                topic_id: topic.topic_id,
-                ..Default::default()
-            }
-        };
         if !access.allows(COMMIT_IN_GROUP, &self.group_id) {
-            let topics = std::mem::take(&mut self.topics).into_iter();
-            let topics =
-                topics.map(|topic| refusal((topic, COMMIT_IN_GROUP.error().to_wire()))).collect();
-            return Checked::Refused(OffsetCommitResponse { topics, ..Default::default() });
+            let refusals = outcomes(&self.topics, |_, _| COMMIT_IN_GROUP.error());
+            return Checked::Refused(respond(refusals));
         }
         let refused = take_refused(&mut self.topics, |topic| {
             access.check_topic(COMMIT_OFFSET, access.version >= 10, &topic.name, topic.topic_id)
@@ -175,7 +159,11 @@ impl Guarded for OffsetCommitRequest {
             return Checked::Allowed;
         }
         Checked::partly(move |response: &mut OffsetCommitResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
+            for (topic, code) in refused {
+                response
+                    .topics
+                    .extend(respond(outcomes(&[topic], |_, _| ErrorCode::from_wire(code))).topics);
+            }
         })
     }
 }

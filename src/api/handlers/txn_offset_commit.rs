@@ -7,6 +7,7 @@
 //! - v6: topic ids (KIP-1319)
 
 use std::cell::Cell;
+use std::iter::repeat;
 
 use super::offset_commit::find_partition;
 use crate::api::authorization::{Access, Checked, Guarded, take_refused};
@@ -70,7 +71,7 @@ pub fn handle(call: Call<TxnOffsetCommitRequest>) -> Reply<TxnOffsetCommitRespon
             (ErrorCode::None, Some(failed)) => failed,
             (code, _) => code,
         });
-        respond(&topics, codes.collect())
+        respond(&topics, codes)
     })
 }
 
@@ -170,7 +171,10 @@ fn error_for_version(code: ErrorCode, version: i16) -> ErrorCode {
     }
 }
 
-fn respond(topics: &[TxnOffsetCommitRequestTopic], codes: Codes) -> TxnOffsetCommitResponse {
+fn respond(
+    topics: &[TxnOffsetCommitRequestTopic],
+    codes: impl IntoIterator<Item = ErrorCode>,
+) -> TxnOffsetCommitResponse {
     let mut codes = codes.into_iter();
     let topics = topics.iter().map(|topic| {
         let one = |partition: &TxnOffsetCommitRequestPartition| TxnOffsetCommitResponsePartition {
@@ -187,20 +191,6 @@ fn respond(topics: &[TxnOffsetCommitRequestTopic], codes: Codes) -> TxnOffsetCom
 
 impl Guarded for TxnOffsetCommitRequest {
     fn authorize(&mut self, access: &Access) -> Checked<TxnOffsetCommitResponse> {
-        let refusal = |(topic, error_code): (TxnOffsetCommitRequestTopic, i16)| {
-            let partitions =
-                topic.partitions.iter().map(|partition| TxnOffsetCommitResponsePartition {
-                    partition_index: partition.partition_index,
-                    error_code,
-                    ..Default::default()
-                });
-            TxnOffsetCommitResponseTopic {
-                partitions: partitions.collect(),
-                name: topic.name,
-                topic_id: topic.topic_id,
-                ..Default::default()
-            }
-        };
         let whole = if !access.allows(COMMIT_IN_TRANSACTION, &self.transactional_id) {
             Some(COMMIT_IN_TRANSACTION)
         } else if !access.allows(COMMIT_GROUP_IN_TRANSACTION, &self.group_id) {
@@ -209,9 +199,7 @@ impl Guarded for TxnOffsetCommitRequest {
             None
         };
         if let Some(right) = whole {
-            let topics = std::mem::take(&mut self.topics).into_iter();
-            let topics = topics.map(|topic| refusal((topic, right.error().to_wire()))).collect();
-            return Checked::Refused(TxnOffsetCommitResponse { topics, ..Default::default() });
+            return Checked::Refused(respond(&self.topics, repeat(right.error())));
         }
         let refused = take_refused(&mut self.topics, |topic| {
             let by_id = access.version >= 6;
@@ -221,7 +209,11 @@ impl Guarded for TxnOffsetCommitRequest {
             return Checked::Allowed;
         }
         Checked::partly(move |response: &mut TxnOffsetCommitResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
+            for (topic, code) in refused {
+                response
+                    .topics
+                    .extend(respond(&[topic], repeat(ErrorCode::from_wire(code))).topics);
+            }
         })
     }
 }

@@ -77,12 +77,8 @@ pub(super) fn relocate(
     let done = written.and_then(|()| {
         let is_moved = |id: &ByteString| loaded.contains_key(&partitioner.partition_for(id));
         loaded.values().try_for_each(|loaded| {
-            remove_misplaced(
-                &coordinator.storage,
-                &loaded.leadership.partition,
-                &loaded.misplaced,
-                is_moved,
-            )
+            let partition = &loaded.leadership.partition;
+            remove_misplaced(&coordinator.storage, partition, &loaded.misplaced, is_moved)
         })
     });
     let moved: BTreeSet<&ByteString> =

@@ -50,12 +50,8 @@ pub(super) fn relocate(
         }
         let is_moved = |id: &ByteString| loaded.contains_key(&partitioner.partition_for(id));
         loaded.values().try_for_each(|loaded| {
-            remove_misplaced(
-                &coordinator.storage,
-                &loaded.leadership.partition,
-                &loaded.misplaced,
-                is_moved,
-            )
+            let partition = &loaded.leadership.partition;
+            remove_misplaced(&coordinator.storage, partition, &loaded.misplaced, is_moved)
         })
     });
     let (count, names) = (ids.len(), some_of(ids.iter().collect()));

@@ -7,7 +7,7 @@ use crate::log::file_names::{
     CLEAN_SHUTDOWN, LEADER_EPOCH_CHECKPOINT, LOG_START_CHECKPOINT, META_PROPERTIES,
     RECOVERY_POINT_CHECKPOINT, REPLICATION_CHECKPOINT,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 pub use coordinator_state::{GroupOffset, Groups, TransactionalId};
@@ -119,11 +119,6 @@ impl Overview {
             Some((at, view.end()))
         };
         self.partitions.iter().filter_map(end).collect()
-    }
-
-    /// Names of all topics with a partition here.
-    pub fn topics_here(&self) -> BTreeSet<String> {
-        self.partitions.iter().map(|view| view.folder.topic()).collect()
     }
 
     /// Damaged files with the reason.

@@ -2,8 +2,8 @@
 
 use bytestring::ByteString;
 
-use crate::wire::Uuid;
-use crate::wire::message;
+use crate::wire::broker_registration::Listener;
+use crate::wire::{Uuid, message};
 
 message! {
     /// A broker registered.
@@ -91,5 +91,19 @@ message! {
         name: ByteString, [0..];
         min_supported_version: i16, [0..];
         max_supported_version: i16, [0..];
+    }
+}
+
+impl From<(&str, i16, i16)> for BrokerFeature {
+    fn from((name, min_supported_version, max_supported_version): (&str, i16, i16)) -> Self {
+        let name = name.into();
+        Self { name, min_supported_version, max_supported_version, ..Default::default() }
+    }
+}
+
+impl From<&BrokerEndpoint> for Listener {
+    fn from(at: &BrokerEndpoint) -> Self {
+        let BrokerEndpoint { name, host, port, security_protocol, .. } = at.clone();
+        Self { name, host, port, security_protocol, ..Default::default() }
     }
 }

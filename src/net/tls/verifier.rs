@@ -151,12 +151,8 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version_1::verify_handshake(
-            TlsVersion::V1_2,
-            (message, signature),
-            certificate,
-            &self.algorithms,
-        )
+        let signed = (message, signature);
+        version_1::verify_handshake(TlsVersion::V1_2, signed, certificate, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -165,12 +161,8 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        version_1::verify_handshake(
-            TlsVersion::V1_3,
-            (message, signature),
-            certificate,
-            &self.algorithms,
-        )
+        let signed = (message, signature);
+        version_1::verify_handshake(TlsVersion::V1_3, signed, certificate, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -224,16 +224,12 @@ impl Drop for ControllerStore {
 }
 
 impl MetadataStore for ControllerStore {
-    fn image(&self) -> Arc<Image> {
-        self.published.applied.load().image.clone()
+    fn published(&self) -> &Published {
+        &self.published
     }
 
     fn is_current(&self) -> bool {
         self.published.is_current.load(Ordering::Acquire)
-    }
-
-    fn changes(&self) -> watch::Receiver<u64> {
-        self.published.changes.subscribe()
     }
 
     /// Decides on the command if this node is the active controller, else passes it on.
@@ -269,10 +265,6 @@ impl MetadataStore for ControllerStore {
             kraft_version: self.published.kraft_version.load(Ordering::Relaxed),
             at_ms: self.os.clock.now().0,
         }
-    }
-
-    fn applied(&self) -> Offset {
-        Offset::new(self.published.applied.load().end)
     }
 
     fn controller(&self) -> Option<Arc<ControllerLink>> {

@@ -120,17 +120,13 @@ impl Drop for Observer {
 }
 
 impl MetadataStore for Observer {
-    fn image(&self) -> Arc<Image> {
-        self.published.applied.load().image.clone()
+    fn published(&self) -> &Published {
+        &self.published
     }
 
     /// [`Observer::start`] waits for this.
     fn is_current(&self) -> bool {
         true
-    }
-
-    fn changes(&self) -> watch::Receiver<u64> {
-        self.published.changes.subscribe()
     }
 
     /// Sends new topics and requests for producer ids to the active controller. A broker forwards
@@ -149,10 +145,6 @@ impl MetadataStore for Observer {
             kraft_version: self.published.kraft_version.load(Ordering::Relaxed),
             at_ms: self.os.clock.now().0,
         }
-    }
-
-    fn applied(&self) -> Offset {
-        Offset::new(self.published.applied.load().end)
     }
 
     fn controller(&self) -> Option<Arc<ControllerLink>> {

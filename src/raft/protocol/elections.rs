@@ -1,8 +1,10 @@
 //! Vote, BeginQuorumEpoch and EndQuorumEpoch.
 
+use std::sync::Arc;
+
 use super::{
     QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, listeners, node_endpoints, only,
-    receiver, shared,
+    receiver,
 };
 use crate::base::{LeaderEpoch, Offset, TopicId};
 use crate::raft::{Body, LogEnd, ReplicaKey, Request, Response, Vote};
@@ -124,7 +126,7 @@ impl QuorumApi for BeginQuorumEpochRequest {
         is_valid.then_some(Request::BeginQuorumEpoch {
             leader: partition.leader_id,
             epoch: LeaderEpoch::from_wire(partition.leader_epoch)?,
-            endpoints: shared(listeners!(self.leader_endpoints)),
+            endpoints: Arc::new(listeners!(self.leader_endpoints)),
             voter: receiver(self.voter_id, partition.voter_directory_id),
         })
     }
@@ -133,29 +135,15 @@ impl QuorumApi for BeginQuorumEpochRequest {
         response: Response,
         identity: &QuorumIdentity,
     ) -> BeginQuorumEpochResponse {
-        let partition = begin::PartitionData {
-            partition_index: 0,
-            error_code: response.error.to_wire(),
-            leader_id: leader_id(&response),
-            leader_epoch: response.epoch.get(),
-            ..Default::default()
-        };
-        let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
-        BeginQuorumEpochResponse {
-            topics: vec![begin::TopicData { topic_name, partitions, ..Default::default() }],
-            node_endpoints: node_endpoints!(identity, &response => begin::NodeEndpoint),
-            ..Default::default()
-        }
+        let (topics, node_endpoints) = encode_answer(&response, identity);
+        BeginQuorumEpochResponse { topics, node_endpoints, ..Default::default() }
     }
 
     fn decode_quorum_response(
         response: Self::Response,
         identity: &QuorumIdentity,
     ) -> Option<Response> {
-        let partition = only(only(response.topics)?.partitions)?;
-        let leader = (partition.leader_id, partition.leader_epoch);
-        let address = leader_endpoint!(response.node_endpoints, leader.0);
-        identity.response(partition.error_code, leader, address, Body::Empty)
+        decode_answer(response.topics, &response.node_endpoints, identity)
     }
 }
 
@@ -201,7 +189,7 @@ impl QuorumApi for EndQuorumEpochRequest {
         is_valid.then_some(Request::EndQuorumEpoch {
             leader: partition.leader_id,
             epoch: LeaderEpoch::from_wire(partition.leader_epoch)?,
-            endpoints: shared(listeners!(self.leader_endpoints)),
+            endpoints: Arc::new(listeners!(self.leader_endpoints)),
             preferred: preferred.map(|(id, directory)| ReplicaKey { id, directory }).collect(),
         })
     }
@@ -210,28 +198,40 @@ impl QuorumApi for EndQuorumEpochRequest {
         response: Response,
         identity: &QuorumIdentity,
     ) -> EndQuorumEpochResponse {
-        let partition = end::PartitionData {
-            partition_index: 0,
-            error_code: response.error.to_wire(),
-            leader_id: leader_id(&response),
-            leader_epoch: response.epoch.get(),
-            ..Default::default()
-        };
-        let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
-        EndQuorumEpochResponse {
-            topics: vec![end::TopicData { topic_name, partitions, ..Default::default() }],
-            node_endpoints: node_endpoints!(identity, &response => end::NodeEndpoint),
-            ..Default::default()
-        }
+        let (topics, node_endpoints) = encode_answer(&response, identity);
+        EndQuorumEpochResponse { topics, node_endpoints, ..Default::default() }
     }
 
     fn decode_quorum_response(
         response: Self::Response,
         identity: &QuorumIdentity,
     ) -> Option<Response> {
-        let partition = only(only(response.topics)?.partitions)?;
-        let leader = (partition.leader_id, partition.leader_epoch);
-        let address = leader_endpoint!(response.node_endpoints, leader.0);
-        identity.response(partition.error_code, leader, address, Body::Empty)
+        decode_answer(response.topics, &response.node_endpoints, identity)
     }
+}
+
+/// The parts of a response to BeginQuorumEpoch or EndQuorumEpoch.
+fn encode_answer(
+    response: &Response,
+    identity: &QuorumIdentity,
+) -> (Vec<begin::TopicData>, Vec<begin::NodeEndpoint>) {
+    let partition = begin::PartitionData {
+        error_code: response.error.to_wire(),
+        leader_id: leader_id(response),
+        leader_epoch: response.epoch.get(),
+        ..Default::default()
+    };
+    let (topic_name, partitions) = (TOPIC.into(), vec![partition]);
+    let topic = begin::TopicData { topic_name, partitions, ..Default::default() };
+    (vec![topic], node_endpoints!(identity, response => begin::NodeEndpoint))
+}
+
+fn decode_answer(
+    topics: Vec<begin::TopicData>,
+    nodes: &[begin::NodeEndpoint],
+    identity: &QuorumIdentity,
+) -> Option<Response> {
+    let partition = only(only(topics)?.partitions)?;
+    let leader = (partition.leader_id, partition.leader_epoch);
+    identity.response(partition.error_code, leader, leader_endpoint!(nodes, leader.0), Body::Empty)
 }

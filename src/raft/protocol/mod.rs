@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
-use super::messages::{Body, Endpoints, NodeId, Request, Response};
+use super::messages::{Body, NodeId, Request, Response};
 use super::voters::{ReplicaKey, address};
 use crate::base::{ErrorCode, LeaderEpoch, TopicId};
 use crate::wire;
@@ -131,10 +131,6 @@ macro_rules! leader_endpoint {
     };
 }
 use leader_endpoint;
-
-fn shared(endpoints: Endpoints) -> Arc<Endpoints> {
-    Arc::new(endpoints)
-}
 
 #[cfg(test)]
 mod tests;

@@ -2,7 +2,7 @@
 
 use crate::base::TopicId;
 use crate::meta::records::cluster::{ConfigRecord, FeatureLevelRecord};
-use crate::meta::records::nodes::{BrokerFeature, RegisterBrokerRecord};
+use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::meta::records::topics::{PartitionRecord, TopicRecord};
 use crate::meta::{BROKER_FEATURES, FEATURES, Image, MetadataRecord};
 use crate::replica::Assignment;
@@ -83,17 +83,11 @@ impl Metadata {
 
     /// The record with which a process would register now.
     pub fn registration(&self, id: i32, run: u64) -> RegisterBrokerRecord {
-        let feature = |(name, min, max): (&str, i16, i16)| BrokerFeature {
-            name: name.into(),
-            min_supported_version: min,
-            max_supported_version: max,
-            ..Default::default()
-        };
         RegisterBrokerRecord {
             broker_id: id,
             incarnation_id: TopicId(u128::from(run).to_be_bytes()),
             broker_epoch: self.end,
-            features: BROKER_FEATURES.map(feature).into(),
+            features: BROKER_FEATURES.map(Into::into).into(),
             log_dirs: vec![log_dir(id)],
             ..Default::default()
         }

@@ -18,17 +18,17 @@ use klog::base::{TopicName, utc_time};
 use klog::broker::{
     Broker, Loggers, adopt_id, check_metrics_token, check_self, load_certificates, sasl_listeners,
 };
-use klog::config::BrokerConfig;
+use klog::config::{BrokerConfig, Topology};
 use klog::log::partition_of;
 use klog::os::Os;
 use tokio::io::AsyncReadExt as _;
+
+pub use args::Args;
 
 use crate::exit::Ended;
 use crate::logging::{self, LogArgs};
 use crate::output::{Stdout, count};
 use crate::signals::Signals;
-
-pub use args::Args;
 
 const UNCLEAN: &str = "the stop was not clean: the next start recovers the logs";
 

@@ -7,7 +7,7 @@ use anyhow::{Context as _, anyhow};
 use klog::base::with_causes;
 use klog::broker::{IdentityError, NodeLinks};
 use klog::client::{ConnectionError, Role};
-use klog::config::{BrokerConfig, Listener};
+use klog::config::{BrokerConfig, Listener, Topology};
 use klog::log::{MetaProperties, MetaPropertiesFile, read_meta_properties};
 use klog::os::Os;
 use klog::quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, find_cluster};

@@ -2,20 +2,48 @@
 
 use std::sync::Arc;
 
-use super::api_error::ApiError;
+use bytestring::ByteString;
+
+use super::api_error::{ApiError, error_fields};
 use super::config_entries::{BROKER, BROKER_LOGGER, TOPIC, check_broker, check_group};
 use crate::api::authorization::repeated;
 use crate::api::node::Node;
 use crate::base::ErrorCode;
 use crate::meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
 use crate::server::LevelError;
+use crate::wire::alter_configs::AlterConfigsResourceResponse;
 
-/// Changes the configs of a resource. `replace` unsets the configs that are not named.
+/// The type and name of a resource, and the changes that a request asks for.
+pub type Wanted = ((i8, ByteString), Result<Vec<(String, ConfigOp)>, ApiError>);
+
+/// Changes the configs of each resource. `replace` unsets the configs that are not named.
 /// `validate_only` changes nothing.
-///
-/// # Errors
-/// The resource does not exist or has no configs, or a value is invalid.
-pub async fn change(
+pub async fn change_each(
+    node: &Arc<Node>,
+    wanted: Vec<Wanted>,
+    replace: bool,
+    validate_only: bool,
+) -> Vec<AlterConfigsResourceResponse> {
+    let duplicates = repeated(wanted.iter().map(|(resource, _)| resource.clone()));
+    let mut responses = Vec::new();
+    for (resource, changes) in wanted {
+        let outcome = match changes {
+            _ if duplicates.contains(&resource) => {
+                let message = "the request names this resource twice";
+                Err(ApiError::new(ErrorCode::InvalidRequest, message))
+            }
+            Ok(all) => change(node, (resource.0, &resource.1), all, replace, validate_only).await,
+            Err(failure) => Err(failure),
+        };
+        let mut response = AlterConfigsResourceResponse::default();
+        (response.error_code, response.error_message) = error_fields(&outcome);
+        (response.resource_type, response.resource_name) = resource;
+        responses.push(response);
+    }
+    responses
+}
+
+async fn change(
     node: &Arc<Node>,
     (kind, name): (i8, &str),
     changes: Vec<(String, ConfigOp)>,

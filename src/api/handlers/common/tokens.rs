@@ -59,8 +59,22 @@ pub async fn delete_expired(node: Arc<Node>) {
     }
 }
 
+/// Changes when the token with this HMAC expires. Returns the error code and the new time.
+pub async fn set_expiry(
+    node: &Node,
+    origin: Origin,
+    hmac: &[u8],
+    change: impl FnOnce(Option<ByteString>, Principal) -> TokenChange,
+) -> (i16, i64) {
+    let changed = match check_client(&origin) {
+        Ok(()) => submit(node, change(find(node, hmac), origin.principal)).await,
+        Err(code) => Err(code),
+    };
+    changed.map_or_else(|code| (code.to_wire(), NO_TIME), |token| (0, token.expiration_timestamp))
+}
+
 /// The id of the token with this HMAC.
-pub fn find(node: &Node, hmac: &[u8]) -> Option<ByteString> {
+fn find(node: &Node, hmac: &[u8]) -> Option<ByteString> {
     let secret = node.config.token_secret.as_ref()?;
     let has_hmac = |token: &&DelegationTokenRecord| {
         bool::from(token_hmac(secret, &token.token_id).as_slice().ct_eq(hmac))
