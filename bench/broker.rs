@@ -12,8 +12,8 @@ use tempfile::TempDir;
 
 use crate::cgroup::Cgroup;
 use crate::checkout;
+use crate::clients::raw::Raw;
 use crate::ports::free_address;
-use crate::raw::Raw;
 use crate::usage::{self, Server};
 
 /// What bin/kafka-server-start.sh and kafka-run-class.sh pass to Java.

@@ -1,10 +1,9 @@
 //! A cgroup that bounds the memory of a broker with its page cache: of version 2 where it has the memory controller, else of version 1.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use anyhow::{Context, bail};
 

@@ -1,52 +1,29 @@
 //! klog beside Apache Kafka 4.4.0, or beside itself with other settings, on the same machine, driven by the same client in the
 //! same run: one file per case, each of which measures one broker once. Run it through `bench/run`.
 
-mod bare;
 mod broker;
 mod cases;
 mod cgroup;
 #[path = "../tests/harness/checkout.rs"]
 mod checkout;
 mod clients;
-mod closed;
-mod cluster;
-mod codecs;
-mod cold;
-mod consume;
-mod dump;
-mod fan_out;
-mod fetch;
-mod figure;
-mod groups;
-mod idle;
-mod latency;
-mod librdkafka;
-mod load;
-mod many;
-mod members;
+mod floors;
 mod options;
-mod own;
 #[path = "../tests/harness/ports.rs"]
 mod ports;
-mod produce;
-mod raw;
-mod relay;
 mod report;
-mod restart;
-mod rolls;
-mod sink;
-mod small;
-mod start;
-mod table;
-mod transactions;
 mod usage;
 
 use anyhow::ensure;
+
+use crate::cases::many;
+use crate::clients::load;
+use crate::report::table;
 use broker::Subject;
 use cases::Case;
 use options::Options;
 use report::Report;
-use table::{Leg, Side};
+use report::table::{Leg, Side};
 
 fn main() -> anyhow::Result<()> {
     let options = Options::read();

@@ -7,7 +7,7 @@ use clap::{Parser, ValueEnum};
 
 use crate::broker::{Kind, Subject};
 use crate::cases::Case;
-use crate::table::Side;
+use crate::report::table::Side;
 
 /// Measure klog beside Apache Kafka, or beside itself with other settings
 ///
@@ -20,7 +20,7 @@ pub struct Options {
     /// What to measure [default: all]
     #[arg(value_enum, value_name = "CASE")]
     pub cases: Vec<Case>,
-    /// Measure what has aims, each case by its row, and write docs/performance.md
+    /// Measure what has aims, each case by its row, and write target/performance.md
     #[arg(long, conflicts_with = "cases")]
     pub all: bool,
     /// Also write a report here: the machine, and for each row its settings, its figures and what they should come to
@@ -163,7 +163,7 @@ impl Options {
         let given = Options::parse();
         let options = if given.smoke { given.smoked() } else { given };
         let report =
-            Some(PathBuf::from("docs/performance.md")).filter(|_| options.all && !options.smoke);
+            Some(PathBuf::from("target/performance.md")).filter(|_| options.all && !options.smoke);
         Options { report: options.report.clone().or(report), ..options }
     }
 

@@ -5,14 +5,14 @@ use std::fs;
 use anyhow::ensure;
 use klog::record::{BatchBuilder, BatchOptions, Codec, HEADER_LEN};
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
+use crate::clients::closed::{self, Load, Until};
+use crate::clients::load::{Work, text};
+use crate::clients::raw::{check_produced, create_served, produce_frame};
 use crate::clients::{Aims, BATCH, BOTH, Compared};
-use crate::closed::{self, Load, Until};
-use crate::figure::{Figure, Of, at_most};
-use crate::load::{Work, text};
+use crate::floors::bare;
 use crate::options::Options;
-use crate::raw::{check_produced, create_served, produce_frame};
+use crate::report::figure::{Figure, Of, at_most};
 use crate::usage::measure;
 
 const CODECS: [Codec; 4] = [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];

@@ -9,14 +9,14 @@ use klog::base::TopicName;
 use klog::client::ProducerConfig;
 use klog::perf::{Histogram, Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
 use crate::cgroup::Cgroup;
-use crate::fetch::Uniform;
-use crate::figure::{Figure, Of, at_least, at_most};
+use crate::clients::fetch::Uniform;
+use crate::clients::own;
+use crate::clients::raw::create_served;
+use crate::floors::bare;
 use crate::options::Options;
-use crate::own;
-use crate::raw::create_served;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 const MEMORY: u64 = 1 << 30;

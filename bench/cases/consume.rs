@@ -1,11 +1,11 @@
 //! Much data read from the page cache: through two client libraries, and by a fetcher that drops the bytes, beside a bare sendfile loop.
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
+use crate::clients::fetch::Uniform;
 use crate::clients::{Aims, BOTH, Compared};
-use crate::fetch::Uniform;
-use crate::figure::{Figure, Of, at_least, at_most};
+use crate::floors::bare;
 use crate::options::Options;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> {

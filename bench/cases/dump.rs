@@ -11,8 +11,8 @@ use anyhow::{Context, ensure};
 use klog::record::{BatchBuilder, BatchOptions, Codec};
 
 use crate::broker::{Kind, Subject, java};
-use crate::figure::Figure;
 use crate::options::Options;
+use crate::report::figure::Figure;
 
 const RECORDS: usize = 64;
 const RECORD: usize = 1024;

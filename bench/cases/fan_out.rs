@@ -5,10 +5,10 @@ use std::thread;
 use anyhow::Context;
 
 use crate::broker::{Broker, Subject};
-use crate::fetch::Uniform;
-use crate::figure::{Figure, Of, at_least, at_most};
+use crate::clients::fetch::Uniform;
+use crate::floors::relay::relay;
 use crate::options::Options;
-use crate::relay::relay;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 const RECORD: usize = 1024;

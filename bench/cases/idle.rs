@@ -3,9 +3,9 @@
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::broker::{Broker, Subject};
-use crate::figure::{Figure, Of, at_most};
+use crate::clients::raw::Raw;
 use crate::options::Options;
-use crate::raw::Raw;
+use crate::report::figure::{Figure, Of, at_most};
 use crate::usage::measure;
 
 /// Beyond what either broker takes by default.

@@ -11,19 +11,17 @@ use klog::client::{ConsumerConfig, ProducerConfig, RoundRobinPartitioner};
 use klog::perf::{
     EndToEndLoad, Histogram, Payload, ProduceLoad, RunLength, SendRate, Summary, end_to_end,
 };
-use rdkafka::Message;
-use rdkafka::Offset;
 use rdkafka::consumer::BaseConsumer;
 use rdkafka::producer::{BaseProducer, Producer};
+use rdkafka::{Message, Offset};
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
-use crate::clients::{BOTH, Library};
-use crate::figure::{Figure, Of, at_least, at_most};
-use crate::librdkafka::{self, Count};
+use crate::clients::librdkafka::{self, Count};
+use crate::clients::raw::create_served;
+use crate::clients::{BOTH, Library, own};
+use crate::floors::bare;
 use crate::options::Options;
-use crate::own;
-use crate::raw::create_served;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 const RECORD: usize = 1024;
@@ -131,7 +129,7 @@ fn by_librdkafka(
     let begin = Instant::now();
     thread::scope(|scope| {
         let reader = scope.spawn(|| arrivals(&consumer, begin, [warm, count]));
-        let mut value = crate::load::filling(RECORD);
+        let mut value = crate::clients::load::filling(RECORD);
         for number in 0..count {
             let due = Duration::from_nanos(
                 (u128::from(number) * 1_000_000_000 / u128::from(rate)) as u64,

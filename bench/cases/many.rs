@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use crate::broker::{Broker, Subject};
-use crate::closed::{self, Load, Until};
-use crate::figure::{Figure, Of, at_least, at_most};
+use crate::clients::closed::{self, Load, Until};
+use crate::clients::raw::{Raw, batch, check_produced, create_served, produce_frame};
 use crate::options::Options;
-use crate::raw::{Raw, batch, check_produced, create_served, produce_frame};
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 /// A controller of Kafka's takes at most 10,000 records for one request.

@@ -17,12 +17,11 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::broker::{Broker, Subject};
-use crate::clients::Library;
-use crate::figure::Figure;
-use crate::load::{Work, filling};
+use crate::clients::load::{Work, filling};
+use crate::clients::raw::create_served;
+use crate::clients::{Library, own};
 use crate::options::Options;
-use crate::own;
-use crate::raw::create_served;
+use crate::report::figure::Figure;
 use crate::usage::Server;
 
 const BEAT: Duration = Duration::from_millis(100);

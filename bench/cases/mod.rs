@@ -1,14 +1,28 @@
 //! What there is to measure, and which row of the matrix of aims it is.
 
+pub mod cluster;
+pub mod codecs;
+pub mod cold;
+pub mod consume;
+pub mod dump;
+pub mod fan_out;
+pub mod groups;
+pub mod idle;
+pub mod latency;
+pub mod many;
+pub mod members;
+pub mod produce;
+pub mod restart;
+pub mod rolls;
+pub mod small;
+pub mod start;
+pub mod transactions;
+
 use clap::ValueEnum;
 
 use crate::broker::Subject;
-use crate::figure::Figure;
 use crate::options::Options;
-use crate::{
-    cluster, codecs, cold, consume, dump, fan_out, groups, idle, latency, many, members, produce,
-    restart, rolls, small, start, transactions,
-};
+use crate::report::figure::Figure;
 
 #[derive(Clone, Copy, PartialEq, Debug, ValueEnum)]
 pub enum Case {
@@ -251,7 +265,7 @@ pub fn settings(row: u8, options: &Options) -> String {
             "{THREE} Transactions of one record, one after the other by each producer, for {} s. The group has {} partitions for each member, heartbeats every 100 ms \
              and group.initial.rebalance.delay.ms=0; its times are those until all partitions have their readers again.",
             seconds / 2,
-            crate::members::EACH
+            crate::cases::members::EACH
         ),
         17 => format!(
             "{THREE} A producer sends one record after the other to each of 3 partitions, one led by each node; the gap is the longest time between two \

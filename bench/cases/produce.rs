@@ -3,13 +3,13 @@
 use bytes::Bytes;
 use klog::record::Codec;
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
+use crate::clients::load::{Work, filling};
+use crate::clients::raw::create_served;
 use crate::clients::{Aims, BATCH, BOTH, Compared};
-use crate::figure::{Figure, Of, at_least, at_most};
-use crate::load::{Work, filling};
+use crate::floors::bare;
 use crate::options::Options;
-use crate::raw::create_served;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 
 const RECORD: usize = 1024;
 

@@ -1,12 +1,12 @@
 //! A start with data: after kill -9 in the middle of writing, and after a clean stop. The page cache stays as it is.
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
-use crate::closed::{self, Load, Until};
-use crate::figure::{Figure, Of, at_most};
+use crate::cases::start::timed_start;
+use crate::clients::closed::{self, Load, Until};
+use crate::clients::raw::{batch, check_produced, create_served, produce_frame};
+use crate::floors::bare;
 use crate::options::Options;
-use crate::raw::{batch, check_produced, create_served, produce_frame};
-use crate::start::timed_start;
+use crate::report::figure::{Figure, Of, at_most};
 
 const TOPIC: &str = "data";
 const PARTITIONS: i32 = 8;

@@ -7,11 +7,10 @@ use klog::client::ProducerConfig;
 use klog::perf::{Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
 
 use crate::broker::{Broker, Subject};
-use crate::clients::{BATCH, LINGER_MS};
-use crate::figure::Figure;
+use crate::clients::raw::create_served;
+use crate::clients::{BATCH, LINGER_MS, own};
 use crate::options::Options;
-use crate::own;
-use crate::raw::create_served;
+use crate::report::figure::Figure;
 
 const RECORD: usize = 1024;
 /// With [`RECORD`], 80 MB/s: a roll in less than a second.

@@ -1,12 +1,11 @@
 //! One record of 100 bytes a request, one request in flight on each of many connections, acks=1.
 
-use crate::bare;
 use crate::broker::{Broker, Subject};
-use crate::closed::{self, Load, Outcome, Until};
-use crate::figure::{Figure, Of, at_least, at_most};
+use crate::clients::closed::{self, Load, Outcome, Until};
+use crate::clients::raw::{batch, check_produced, create_served, produce_answer, produce_frame};
+use crate::floors::{bare, sink};
 use crate::options::Options;
-use crate::raw::{batch, check_produced, create_served, produce_answer, produce_frame};
-use crate::sink;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::{Used, measure};
 
 const RECORD: usize = 100;

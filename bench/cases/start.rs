@@ -4,9 +4,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::broker::{Broker, Subject};
-use crate::figure::{Figure, Of, at_most};
+use crate::clients::raw::Raw;
 use crate::options::Options;
-use crate::raw::Raw;
+use crate::report::figure::{Figure, Of, at_most};
 
 const TOPIC: &str = "first";
 const REST: Duration = Duration::from_secs(5);

@@ -15,11 +15,11 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::broker::{Broker, Subject};
-use crate::figure::Figure;
-use crate::load::filling;
+use crate::clients::load::filling;
+use crate::clients::own;
+use crate::clients::raw::create_served;
 use crate::options::Options;
-use crate::own;
-use crate::raw::create_served;
+use crate::report::figure::Figure;
 use crate::usage::Server;
 
 /// One node has no more replicas; klog asks for no more by itself.

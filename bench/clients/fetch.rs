@@ -10,8 +10,8 @@ use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
 
 use crate::broker::Broker;
 use crate::clients::BATCH;
-use crate::closed::{self, Load, Until};
-use crate::raw::{batch, check_produced, create_served, frame, produce_frame};
+use crate::clients::closed::{self, Load, Until};
+use crate::clients::raw::{batch, check_produced, create_served, frame, produce_frame};
 
 /// The last version that names topics.
 const FETCH: i16 = 12;

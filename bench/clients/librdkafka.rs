@@ -16,8 +16,8 @@ use rdkafka::producer::{BaseProducer, BaseRecord, DeliveryResult, Producer, Prod
 use rdkafka::types::RDKafkaErrorCode;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
 
+use crate::clients::load::Work;
 use crate::clients::{BATCH, LINGER_MS, Pace, Steady};
-use crate::load::Work;
 
 const STALL: Duration = Duration::from_secs(60);
 

@@ -1,12 +1,18 @@
 //! Two client libraries that do the same work: what it takes each of them, and the broker.
 
+pub mod closed;
+pub mod fetch;
+pub mod librdkafka;
+pub mod load;
+pub mod own;
+pub mod raw;
+
 use std::time::Instant;
 
 use crate::broker::Broker;
-use crate::figure::{Aim, Figure, Of, at_least, at_most};
-use crate::load::Work;
+use crate::clients::load::Work;
+use crate::report::figure::{Aim, Figure, Of, at_least, at_most};
 use crate::usage::{Used, measure};
-use crate::{librdkafka, own};
 
 /// Bytes of a batch.
 pub const BATCH: usize = 64 << 10;

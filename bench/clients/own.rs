@@ -11,8 +11,8 @@ use klog::client::{
 use klog::perf::{Histogram, Run, Summary};
 use klog::record::Codec;
 
+use crate::clients::load::Work;
 use crate::clients::{BATCH, LINGER_MS, Pace, Steady};
-use crate::load::Work;
 
 const STALL: Duration = Duration::from_secs(60);
 

@@ -19,7 +19,7 @@ use klog::wire::{
     encode_response_header,
 };
 
-use crate::load::filling;
+use crate::clients::load::filling;
 
 /// The last Produce version that names topics.
 const PRODUCE: i16 = 12;

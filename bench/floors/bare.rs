@@ -84,7 +84,7 @@ pub fn take_in(
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let mut sending = TcpStream::connect(listener.local_addr()?)?;
     let sender = thread::spawn(move || {
-        let piece = crate::load::filling(length);
+        let piece = crate::clients::load::filling(length);
         (0..count).try_for_each(|_| sending.write_all(&piece))
     });
     let (mut stream, _) = listener.accept()?;

@@ -9,7 +9,7 @@ use std::time::Instant;
 use anyhow::Context;
 use rustix::fs::sendfile;
 
-use crate::bare::{AT_ONCE, Moved, drain, take_in};
+use crate::floors::bare::{AT_ONCE, Moved, drain, take_in};
 use crate::usage::thread_cpu_seconds;
 
 /// Up to where a file is written, and who waits for more.

@@ -1,5 +1,8 @@
 //! The report: machine, settings, figures and aims.
 
+pub mod figure;
+pub mod table;
+
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -7,9 +10,9 @@ use std::process::Command;
 use crate::broker::Subject;
 use crate::cases::{Case, ROWS, limit, settings};
 use crate::checkout;
-use crate::figure::{Figure, are_judged};
 use crate::options::Options;
-use crate::table::{Leg, judge, markdown};
+use crate::report::figure::{Figure, are_judged};
+use crate::report::table::{Leg, judge, markdown};
 
 const ABOUT: &str = "\
 One machine runs both brokers in turns, in the order A B B A, and the clients beside them. Each turn starts a fresh broker on a fresh data directory and warms it up.

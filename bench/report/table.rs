@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::broker::Subject;
-use crate::figure::{Aim, Figure, Medians, are_judged, number};
+use crate::report::figure::{Aim, Figure, Medians, are_judged, number};
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Side {

@@ -1,6 +1,6 @@
 //! ARCHITECTURE.md matches the source: its module table lists the folders, imports follow the ranks, and the files that it names exist.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -38,6 +38,61 @@ fn modules_import_only_lower_ranks() {
         })
         .collect();
     assert!(violations.is_empty(), "\n{}\n", violations.join("\n"));
+}
+
+#[test]
+fn no_module_but_the_client_has_an_eighth_of_the_lines() {
+    let mut lines: BTreeMap<String, usize> = BTreeMap::new();
+    for (module, path) in sources(&modules_in(&read("ARCHITECTURE.md"))) {
+        *lines.entry(module).or_default() += fs::read_to_string(path).unwrap().lines().count();
+    }
+    lines.remove("bin/klog");
+    let limit = lines.values().sum::<usize>() / 8;
+    lines.retain(|module, lines| module != "client" && *lines > limit);
+    assert!(lines.is_empty(), "above {limit}: {lines:?}");
+}
+
+#[test]
+fn folders_inside_a_module_import_each_other_without_a_cycle() {
+    let mut imports = BTreeSet::new();
+    for (module, path) in sources(&modules_in(&read("ARCHITECTURE.md"))) {
+        let top = root().join("src").join(&module);
+        let Ok(inner) = path.strip_prefix(&top) else { continue };
+        let parts: Vec<&str> = inner.iter().filter_map(|part| part.to_str()).collect();
+        let ([from, _, ..], false) = (&*parts, is_test_file(&path)) else { continue };
+        let depth = parts.len() - usize::from(path.ends_with("mod.rs"));
+        let code = without_comments(shipped(&fs::read_to_string(&path).unwrap()));
+        for start in [format!("crate::{module}::"), "super::".repeat(depth)] {
+            let paths = code.split(&start).skip(1);
+            let heads =
+                paths.flat_map(|it| it.strip_prefix('{').map_or(vec![word(it)], heads_of_group));
+            let folders = heads.filter(|to| !to.is_empty() && to != from && top.join(to).is_dir());
+            imports
+                .extend(folders.map(|to| (format!("{module}/{from}"), format!("{module}/{to}"))));
+        }
+    }
+    assert!(imports.contains(&("api/handlers".into(), "api/authorization".into())));
+    assert_eq!(cycles(imports), BTreeSet::new());
+}
+
+#[test]
+fn cycle_check_finds_a_cycle() {
+    let pairs = |pairs: &[(&str, &str)]| {
+        pairs.iter().map(|(a, b)| (a.to_string(), b.to_string())).collect()
+    };
+    assert_eq!(
+        cycles(pairs(&[("a", "b"), ("b", "a"), ("b", "c")])),
+        pairs(&[("a", "b"), ("b", "a")])
+    );
+}
+
+/// The imports that lead into a cycle.
+fn cycles(mut imports: BTreeSet<(String, String)>) -> BTreeSet<(String, String)> {
+    for _ in 0..imports.len() {
+        let importing: BTreeSet<String> = imports.iter().map(|(from, _)| from.clone()).collect();
+        imports.retain(|(_, to)| importing.contains(to));
+    }
+    imports
 }
 
 #[test]
@@ -92,7 +147,7 @@ fn import_check_finds_violations() {
 
 #[test]
 fn files_named_in_the_documents_exist() {
-    for page in ["ARCHITECTURE.md", "docs/internals.md"] {
+    for page in ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/internals.md"] {
         let text = read(page);
         let words = text.split(|c: char| !(is_word(c) || "/.<>-".contains(c)));
         let missing: Vec<&str> = words

@@ -1,5 +1,6 @@
 //! The first tier, `tests/run`: it needs neither a JVM nor root.
 
+mod api_page;
 mod architecture;
 mod cli;
 mod clients;

@@ -2,10 +2,10 @@
 
 use super::Cluster;
 use crate::broker::Subject;
-use crate::figure::{Figure, Of, at_least, at_most};
-use crate::members::{self, EACH};
+use crate::cases::members::{self, EACH};
+use crate::cases::transactions::committed;
 use crate::options::Options;
-use crate::transactions::committed;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::measure;
 
 /// Of one record each.

@@ -10,9 +10,9 @@ use klog::perf::{Payload, ProduceLoad, RunLength, SendRate, Summary};
 use super::probe::Probe;
 use super::{Cluster, NODES, produce};
 use crate::broker::{Broker, Subject};
-use crate::figure::{Figure, Of, at_most};
+use crate::clients::own;
 use crate::options::Options;
-use crate::own;
+use crate::report::figure::{Figure, Of, at_most};
 use crate::usage::Server;
 
 const TOPICS: [&str; 2] = ["probed", "filled"];

@@ -4,10 +4,10 @@ use std::time::Instant;
 
 use super::{Cluster, produce};
 use crate::broker::Subject;
-use crate::figure::{Figure, Of, at_most};
+use crate::cases::{latency, many};
 use crate::options::Options;
+use crate::report::figure::{Figure, Of, at_most};
 use crate::usage::{Server, measure};
-use crate::{latency, many};
 
 pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> {
     // As for many partitions on one broker: removed files would slow the next turn down.

@@ -17,9 +17,9 @@ use klog::client::{Admin, NewTopic, PartitionDescription};
 use tokio::runtime::Runtime;
 
 use crate::broker::{Broker, Subject};
-use crate::own;
+use crate::clients::own;
+use crate::clients::raw::Raw;
 use crate::ports::free_address;
-use crate::raw::Raw;
 use crate::usage::Server;
 
 /// All of them are replicas of each partition.

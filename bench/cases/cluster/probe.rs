@@ -13,8 +13,8 @@ use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 
 use super::PATIENCE;
-use crate::load::filling;
-use crate::own;
+use crate::clients::load::filling;
+use crate::clients::own;
 
 /// Between an acknowledgement and the next record.
 const PAUSE: Duration = Duration::from_millis(2);

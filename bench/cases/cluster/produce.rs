@@ -13,11 +13,10 @@ use klog::client::{
 
 use super::Cluster;
 use crate::broker::Subject;
-use crate::clients::{BATCH, LINGER_MS};
-use crate::figure::{Figure, Of, at_least, at_most};
-use crate::load::filling;
+use crate::clients::load::filling;
+use crate::clients::{BATCH, LINGER_MS, own};
 use crate::options::Options;
-use crate::own;
+use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::{Server, measure};
 
 const PARTITIONS: i32 = 6;

@@ -1,0 +1,5 @@
+//! Servers and loops without a broker: what the machine allows.
+
+pub mod bare;
+pub mod relay;
+pub mod sink;
