@@ -4,6 +4,7 @@ mod architecture;
 mod cli;
 mod clients;
 mod library;
+mod manual;
 mod metrics;
 mod package;
 mod simulation;
