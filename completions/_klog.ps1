@@ -44,7 +44,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('quotas', 'quotas', [CompletionResultType]::ParameterValue, 'List, set and remove quotas, which limit how fast clients use the brokers')
             [CompletionResult]::new('dump-segment', 'dump-segment', [CompletionResultType]::ParameterValue, 'Show, verify and repair log files; needs no broker')
             [CompletionResult]::new('perf-test', 'perf-test', [CompletionResultType]::ParameterValue, 'Measure throughput and latency of klog or any Kafka cluster')
-            [CompletionResult]::new('simulate', 'simulate', [CompletionResultType]::ParameterValue, 'Run klog in a simulated cluster with faults, and check what must hold')
+            [CompletionResult]::new('simulate', 'simulate', [CompletionResultType]::ParameterValue, 'Run klog in a simulated cluster with faults, and check its invariants')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Explain a command')
             [CompletionResult]::new('man', 'man', [CompletionResultType]::ParameterValue, 'Show the manual page of a command')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Set up the completion of commands, topics and groups in a shell')
@@ -868,7 +868,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'The nodes that get the replicas; the first one is the preferred leader')
             [CompletionResult]::new('--dir', '--dir', [CompletionResultType]::ParameterName, 'Move the replicas into this log directory, on each node that has it')
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'With --dir: only on this node')
-            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -891,7 +891,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;cluster;drain' {
-            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -913,7 +913,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;cluster;rebalance' {
-            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -934,7 +934,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;cluster;remove' {
-            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')

@@ -41,7 +41,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand quotas 'List, set and remove quotas, which limit how fast clients use the brokers'
             cand dump-segment 'Show, verify and repair log files; needs no broker'
             cand perf-test 'Measure throughput and latency of klog or any Kafka cluster'
-            cand simulate 'Run klog in a simulated cluster with faults, and check what must hold'
+            cand simulate 'Run klog in a simulated cluster with faults, and check its invariants'
             cand help 'Explain a command'
             cand man 'Show the manual page of a command'
             cand completions 'Set up the completion of commands, topics and groups in a shell'
@@ -829,7 +829,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --to 'The nodes that get the replicas; the first one is the preferred leader'
             cand --dir 'Move the replicas into this log directory, on each node that has it'
             cand --node 'With --dir: only on this node'
-            cand --throttle 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB'
+            cand --throttle 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB'
             cand --format 'How to print the result'
             cand -b 'Brokers to connect to first [default: 127.0.0.1:9092]'
             cand --bootstrap-server 'Brokers to connect to first [default: 127.0.0.1:9092]'
@@ -851,7 +851,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'klog;cluster;drain'= {
-            cand --throttle 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB'
+            cand --throttle 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB'
             cand --format 'How to print the result'
             cand -b 'Brokers to connect to first [default: 127.0.0.1:9092]'
             cand --bootstrap-server 'Brokers to connect to first [default: 127.0.0.1:9092]'
@@ -872,7 +872,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'klog;cluster;rebalance'= {
-            cand --throttle 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB'
+            cand --throttle 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB'
             cand --format 'How to print the result'
             cand -b 'Brokers to connect to first [default: 127.0.0.1:9092]'
             cand --bootstrap-server 'Brokers to connect to first [default: 127.0.0.1:9092]'
@@ -892,7 +892,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'klog;cluster;remove'= {
-            cand --throttle 'Copy at most so many bytes per second, from and to each node: 10MB, 64MiB'
+            cand --throttle 'Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB'
             cand --format 'How to print the result'
             cand -b 'Brokers to connect to first [default: 127.0.0.1:9092]'
             cand --bootstrap-server 'Brokers to connect to first [default: 127.0.0.1:9092]'

@@ -90,6 +90,7 @@ impl QuorumMembership {
         quorum.auto_join |= self.was_called;
         QuorumSettings {
             arrival: self.arrival,
+            probes_machines: config.is_default("controller.quorum.fetch.timeout.ms"),
             node: BrokerId::from_wire(config.node_id).unwrap_or_default(),
             directory_id,
             cluster_id: cluster_id.to_owned(),

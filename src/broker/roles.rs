@@ -10,8 +10,8 @@ use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::takeover;
 use super::waiting::Waiting;
-use crate::base::{TopicId, with_causes};
-use crate::cluster::{self, Registered, last_broker_epoch, observe};
+use crate::base::with_causes;
+use crate::cluster::{self, Registered, last_broker_epoch, new_incarnation, observe};
 use crate::config::{BrokerConfig, ClusterConfig, Topology};
 use crate::log::LogDir;
 use crate::os::Os;
@@ -98,7 +98,7 @@ impl Starting<'_> {
             cluster_id: opened.cluster_id.clone(),
             endpoints: endpoints::advertised(self.config, &self.sockets.addresses),
             log_dirs: opened.dir_ids.clone(),
-            incarnation: TopicId(os.random_id()),
+            incarnation: new_incarnation(self.config, os),
             previous_epoch: if is_whole { last_broker_epoch(os, dirs) } else { UNREGISTERED },
             was_killed: dirs.iter().any(|dir| dir.was_killed()),
         };

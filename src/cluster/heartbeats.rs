@@ -7,12 +7,33 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 use super::ClusterContext;
-use crate::base::{ErrorCode, millis, with_causes};
+use crate::base::{ErrorCode, TopicId, millis, with_causes};
+use crate::config::BrokerConfig;
+use crate::meta::PROBE_MARK;
+use crate::os::Os;
 use crate::quorum::ControllerLink;
 use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 /// The pause before a failed heartbeat is repeated.
 const RETRY: Duration = Duration::from_millis(100);
+
+/// The time between two heartbeats to a controller that probes the machines of silent brokers.
+const FREQUENT: Duration = Duration::from_millis(400);
+
+/// Configured timeouts win over probes.
+fn wants_probes(config: &BrokerConfig) -> bool {
+    config.is_default("broker.heartbeat.interval.ms")
+        && config.is_default("broker.session.timeout.ms")
+}
+
+/// The id of this process. It tells the controllers whether to probe its machine.
+pub fn new_incarnation(config: &BrokerConfig, os: &Os) -> TopicId {
+    let mut id = os.random_id();
+    if wants_probes(config) {
+        id[..PROBE_MARK.len()].copy_from_slice(&PROBE_MARK);
+    }
+    TopicId(id)
+}
 
 /// A broker's request to the controller, sent with each heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,7 +94,7 @@ async fn run(
     state: watch::Sender<BrokerState>,
 ) {
     let interval = millis(context.config.broker_heartbeat_ms.max(1));
-    let mut is_failing = false;
+    let (wants_probes, mut is_failing) = (wants_probes(&context.config), false);
     context.until_registered().await;
     loop {
         let target = *targets_now.borrow_and_update();
@@ -92,6 +113,8 @@ async fn run(
             ..Default::default()
         };
         let sent = controller.call(&request, interval.max(Duration::from_secs(1))).await;
+        let is_probed =
+            wants_probes && sent.as_ref().is_ok_and(|it| it.unknown_tags.klog().is_some());
         let failure = match sent {
             Ok(answer) if answer.error_code == 0 => {
                 let (is_fenced, should_shut_down) = (answer.is_fenced, answer.should_shut_down);
@@ -116,6 +139,7 @@ async fn run(
             TargetState::ShutDown => state.borrow().should_shut_down,
         };
         let pause = match &failure {
+            None if is_granted && is_probed => FREQUENT,
             None if is_granted => interval,
             // The controller answers at once, and others wait for this broker.
             None => interval.min(RETRY),

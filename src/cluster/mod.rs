@@ -31,6 +31,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::observe::{last_broker_epoch, observe};
 pub use self::peers::{PeerError, Peers};
 pub use self::register::{RegisterError, Registered, register};
+pub use heartbeats::new_incarnation;
 
 use self::fetchers::Fetchers;
 use self::forwarding::{ControllerVersions, refresh_versions};

@@ -21,6 +21,7 @@ pub async fn observe(
         node: BrokerId::from_wire(config.node_id).unwrap_or_default(),
         directory_id: TopicId::ZERO,
         cluster_id: None,
+        probes_machines: config.is_default("controller.quorum.fetch.timeout.ms"),
         controllers: cluster.controllers.clone(),
         connection: links.controllers.clone(),
     };

@@ -49,11 +49,11 @@ broker_config! {
     "auto.leader.rebalance.enable", Boolean, "true" [Cluster], leader_rebalance: bool, |v| boolean(v)?,
         "Returns partitions to their preferred leaders, the first replicas. Has an effect on a controller. No effect on a single node.";
     "broker.heartbeat.interval.ms", Int, "2000" [Cluster], broker_heartbeat_ms: i64, |v| number(v, LEAST_INT, INT)?,
-        "The time between two heartbeats of this broker to the active controller, in ms. No effect on a single node.";
+        "The time between two heartbeats of this broker to the active controller, in ms. While it is not set, a controller of klog gets one every 400 ms. No effect on a single node.";
     "broker.rack", String, "empty" [Cluster], rack: Option<String>, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
         "The rack or zone of this broker. The controller spreads the replicas of a partition over the racks. No effect on a single node.";
     "broker.session.timeout.ms", Int, "9000" [Cluster], broker_session_ms: i64, |v| number(v, LEAST_INT, INT)?,
-        "How long the active controller waits for a broker's heartbeat before it gives the broker's partitions to others, in ms. No effect on a single node.";
+        "How long the active controller waits for a broker's heartbeat before it gives the broker's partitions to others, in ms. While it is not set, a klog broker whose machine is gone loses them within 2 s. No effect on a single node.";
     "connections.max.idle.ms", Long, "600000" " (10 minutes)", idle_ms: i64, |v| idle(v)?,
         "Closes a connection after this time without a request, in ms; -1 disables this.";
     "controlled.shutdown.enable", Boolean, "true" [Cluster], controlled_shutdown: bool, |v| boolean(v)?,

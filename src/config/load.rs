@@ -209,6 +209,12 @@ impl BrokerConfig {
         self.sources.get(key).cloned().unwrap_or(Source::Default)
     }
 
+    /// Whether nobody has set a key of the broker itself, neither in a file nor in its field.
+    pub fn is_default(&self, key: &str) -> bool {
+        let has_default = Row::named(key).is_some_and(|row| (row.get)(self) == row.default);
+        has_default && self.source(key) == Source::Default
+    }
+
     /// The keys of the broker itself, without the defaults of topics.
     pub fn own_keys() -> impl Iterator<Item = &'static Key> {
         ROWS.iter().map(|row| &row.key).chain(SECURITY_KEYS)

@@ -2,13 +2,14 @@
 //! decides who leads. Other nodes connect to its own listeners, and this node's broker does too. A
 //! single node without such a listener has none of this.
 
+mod lost_machines;
 mod probe;
 mod registration;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
@@ -32,11 +33,15 @@ pub struct Controller {
     pub cluster_id: String,
     /// The address for other nodes.
     pub endpoint: BrokerEndpoint,
+    /// Whether it probes the machines of silent brokers. A configured session timeout wins.
+    pub probes_machines: bool,
     session_ms: i64,
     /// The sessions of the brokers, which belong to an epoch of the quorum.
     sessions: Mutex<(i32, Sessions)>,
     /// The connections of the brokers' heartbeats.
     heartbeat_connections: Mutex<BTreeMap<i32, SocketAddr>>,
+    /// When the last heartbeat of each broker came.
+    heard_at: Mutex<BTreeMap<i32, Instant>>,
     /// The brokers whose addresses this node can reach, each with its broker epoch.
     reached: Mutex<BTreeMap<i32, i64>>,
     tasks: Tasks,
@@ -58,6 +63,8 @@ impl Controller {
             store,
             cluster_id,
             endpoint,
+            probes_machines: config.is_default("broker.session.timeout.ms"),
+            heard_at: Mutex::default(),
             session_ms: config.broker_session_ms,
             sessions: Mutex::new((0, sessions)),
             heartbeat_connections: Mutex::default(),
@@ -65,6 +72,9 @@ impl Controller {
             tasks: tasks.clone(),
         });
         tasks.spawn(watch_sessions(controller.clone()));
+        if controller.probes_machines {
+            tasks.spawn(lost_machines::watch(controller.clone()));
+        }
         tasks.spawn(registration::keep(controller.clone()));
         tasks.spawn(probe::reach_all(controller.clone()));
         let elect = |interval, command| tasks.spawn(repeat(controller.clone(), interval, command));

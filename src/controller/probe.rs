@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
@@ -20,7 +20,7 @@ use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::quorum::MetadataStore;
 use crate::wire::broker_registration::BrokerRegistrationRequest;
 
-/// A machine that is down refuses no connection. Then the session decides.
+/// A machine that is down refuses no connection. That is for `lost_machines.rs`.
 const TIMEOUT: Duration = Duration::from_millis(200);
 const REACHED_WITHIN: Duration = Duration::from_secs(5);
 /// The number of attempts at an address that closes each connection, and the pause in between.
@@ -31,6 +31,7 @@ impl Controller {
     /// Notes the connection of a broker's heartbeats.
     pub fn heard_from(&self, broker: i32, connection: SocketAddr) {
         self.heartbeat_connections.lock().insert(broker, connection);
+        self.heard_at.lock().insert(broker, Instant::now());
     }
 
     /// Whether a process with this id keeps a connection for its heartbeats.
@@ -58,6 +59,11 @@ impl Controller {
             request.listeners.iter().any(|new| (&new.host, new.port) == (&at.host, at.port))
         });
         has_all && !known.end_points.is_empty() && !self.hears_from(request.broker_id)
+    }
+
+    /// Whether this controller has connected to the registered process of a broker.
+    pub(super) fn has_reached(&self, broker: &RegisterBrokerRecord) -> bool {
+        self.reached.lock().get(&broker.broker_id) == Some(&broker.broker_epoch)
     }
 
     /// Looks at all brokers.
@@ -97,8 +103,7 @@ async fn reach(controller: Arc<Controller>, broker: RegisterBrokerRecord) {
 async fn probe(controller: Arc<Controller>, id: i32) {
     let image = controller.store.image();
     let Some(broker) = image.broker(id).filter(|broker| !broker.fenced) else { return };
-    let was_reached = controller.reached.lock().get(&id) == Some(&broker.broker_epoch);
-    if was_reached && is_gone(broker).await {
+    if controller.has_reached(broker) && is_gone(broker).await {
         controller.with_sessions(|sessions, _, _| sessions.end(id));
         fence_expired(&controller, "its process has ended").await;
     }

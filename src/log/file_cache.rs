@@ -3,10 +3,12 @@
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 
 use parking_lot::Mutex;
 
 use super::error::StorageError;
+use super::file_tail::FileWithTail;
 use crate::os::{Disk, DiskFile, OpenMode};
 
 /// Open segment files. The least recently used is evicted first; a reader that still holds one
@@ -16,6 +18,8 @@ pub struct FileCache {
     disk: Arc<dyn Disk>,
     capacity: usize,
     state: Mutex<State>,
+    /// The number of files that keep their newest bytes in memory.
+    tails: Arc<AtomicUsize>,
 }
 
 #[derive(Debug, Default)]
@@ -31,7 +35,12 @@ struct State {
 impl FileCache {
     /// `capacity` is the largest number of files.
     pub fn new(disk: Arc<dyn Disk>, capacity: usize) -> FileCache {
-        FileCache { disk, capacity: capacity.max(16), state: Mutex::default() }
+        FileCache {
+            disk,
+            capacity: capacity.max(16),
+            state: Mutex::default(),
+            tails: Arc::default(),
+        }
     }
 
     /// Returns the open file at `path`, and creates the file if it is missing.
@@ -48,7 +57,8 @@ impl FileCache {
         };
         // Without the lock: creating a file may be slow, and every append to any partition takes
         // the lock.
-        let file = self.open(path)?;
+        let file: Arc<dyn DiskFile> =
+            Arc::new(FileWithTail::new(self.open(path)?, self.tails.clone()));
         let mut state = self.state.lock();
         // A file that was renamed or removed in the meantime must not be cached under its old name.
         if state.forgotten == forgotten {

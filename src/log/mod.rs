@@ -30,6 +30,7 @@ mod dir;
 mod error;
 mod file_cache;
 pub mod file_names;
+mod file_tail;
 mod flush;
 mod follower_append;
 mod future_log;

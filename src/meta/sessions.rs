@@ -9,6 +9,15 @@ use super::records::nodes::RegisterBrokerRecord;
 use super::registrations::{BrokerChange, is_active};
 use crate::wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
 
+/// The first bytes of the incarnation id of a broker that asks for probes of its machine. Any id is
+/// valid in Kafka's record, and each later controller finds it there.
+pub const PROBE_MARK: [u8; 6] = *b"klog:p";
+
+/// Whether the active controller may fence this broker as soon as its machine is gone.
+pub fn asks_for_probes(broker: &RegisterBrokerRecord) -> bool {
+    broker.incarnation_id.0.starts_with(&PROBE_MARK)
+}
+
 #[derive(Clone, Copy, Debug)]
 struct Session {
     broker_epoch: i64,

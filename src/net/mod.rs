@@ -21,6 +21,7 @@ mod link;
 mod listener;
 mod local_host;
 mod log_rate_limiter;
+mod machine;
 mod memory_pool;
 mod oauth;
 mod rate_limiter;
@@ -46,6 +47,7 @@ pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
+pub use machine::{SUSPECT_AFTER, is_machine_gone};
 pub use memory_pool::{MemoryPool, PooledBytes};
 pub use oauth::{
     HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, read_keys, tls_of_issuer,

@@ -8,7 +8,9 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use crate::base::host_port;
-use crate::net::{ConnectionError, ConnectionSettings, Link, RequestConnection};
+use crate::net::{
+    ConnectionError, ConnectionSettings, Link, RequestConnection, SUSPECT_AFTER, is_machine_gone,
+};
 use crate::raft::{
     Address, Body, Failure, QuorumApi, QuorumIdentity, Request, RequestId, Response, Vote,
 };
@@ -43,6 +45,8 @@ pub struct Peers {
     settings: ConnectionSettings,
     identity: Arc<QuorumIdentity>,
     queues: HashMap<Address, Queue>,
+    /// Whether to probe the machine of a node that leaves a fetch unanswered.
+    pub probes_machines: bool,
 }
 
 impl Peers {
@@ -52,7 +56,14 @@ impl Peers {
         identity: QuorumIdentity,
     ) -> Peers {
         let (runtime, inbox) = (Handle::try_current().ok(), Arc::new(inbox));
-        Peers { runtime, inbox, settings, identity: Arc::new(identity), queues: HashMap::new() }
+        Peers {
+            runtime,
+            inbox,
+            settings,
+            identity: Arc::new(identity),
+            queues: HashMap::new(),
+            probes_machines: false,
+        }
     }
 
     /// Sends a request. An unanswered one to the same address is given up.
@@ -65,6 +76,7 @@ impl Peers {
                 inbox: self.inbox.clone(),
                 link: Link::new(self.settings.clone()),
                 identity: self.identity.clone(),
+                probes_machine: self.probes_machines,
             };
             runtime.spawn(peer.run(requests));
             queue
@@ -79,22 +91,42 @@ struct Peer {
     inbox: Inbox,
     link: Link,
     identity: Arc<QuorumIdentity>,
+    probes_machine: bool,
 }
 
 impl Peer {
     async fn run(self, mut requests: UnboundedReceiver<(RequestId, Request)>) {
-        let mut next = requests.recv().await;
+        let (mut next, mut is_gone) = (requests.recv().await, false);
         while let Some((id, request)) = next {
             let response = tokio::select! {
-                response = self.ask(&request) => response,
-                newer = requests.recv() => {
-                    self.link.close().await;
-                    next = newer;
-                    continue;
-                }
-            };
+                            response = self.ask(&request) => {
+             is_gone &= response.is_err();
+             response
+            }
+                            () = self.machine_gone(is_gone), if self.probes_machine && matches!(request, Request::Fetch(_)) => {
+                                self.link.close().await;
+                                is_gone = true;
+                                (self.inbox)(PeerEvent::Unreachable(self.address.clone()));
+                                Err(Failure::Lost)
+                            }
+                            newer = requests.recv() => {
+                                self.link.close().await;
+                                next = newer;
+                                continue;
+                            }
+                        };
             (self.inbox)(PeerEvent::Answered(id, response));
             next = requests.recv().await;
+        }
+    }
+
+    /// Ends once the machine is gone. One that was gone before is probed at once.
+    async fn machine_gone(&self, was_gone: bool) {
+        if !was_gone {
+            tokio::time::sleep(SUSPECT_AFTER).await;
+        }
+        while !is_machine_gone([(self.address.host.to_string(), self.address.port)]).await {
+            tokio::time::sleep(SUSPECT_AFTER).await;
         }
     }
 

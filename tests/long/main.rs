@@ -2,6 +2,7 @@
 //! `tests/long/run` lists them, together with the long forms of tests of the other tiers.
 
 mod failover;
+mod lost_machine;
 mod matrix;
 mod mixed;
 mod noisy_neighbours;

@@ -3,10 +3,11 @@
 
 use crate::api::dispatch::Call;
 use crate::base::ErrorCode;
+use crate::meta::asks_for_probes;
 use crate::quorum::MetadataStore;
 use crate::server::Reply;
-use crate::wire::Fields as _;
 use crate::wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
+use crate::wire::{Fields as _, UnknownTags};
 
 pub fn handle(call: Call<BrokerHeartbeatRequest>) -> Reply<BrokerHeartbeatResponse> {
     let Call { node, origin, request, .. } = call;
@@ -35,6 +36,9 @@ pub fn handle(call: Call<BrokerHeartbeatRequest>) -> Reply<BrokerHeartbeatRespon
                 return refused(error.code());
             }
         }
-        response
+        // klog's own field asks for frequent heartbeats.
+        let asks = controller.store.image().broker(request.broker_id).is_some_and(asks_for_probes);
+        let unknown_tags = UnknownTags::klog_flag(asks && controller.probes_machines);
+        BrokerHeartbeatResponse { unknown_tags, ..response }
     })
 }

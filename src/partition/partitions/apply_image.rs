@@ -20,6 +20,9 @@ use crate::replica::{Assignment, Transition};
 
 /// The most topics named in one log line.
 const MAX_NAMES: usize = 10;
+/// A new leader syncs its epoch to disk. The file system commits the syncs of many threads at once.
+const ROLE_THREADS: usize = 32;
+const ROLES_PER_THREAD: usize = 8;
 
 /// A partition that this broker leads or follows from now on.
 #[derive(Debug)]
@@ -134,7 +137,8 @@ impl Partitions {
             self.open_one(image, partial.topic, *at, partial.config.clone())
         });
         let mut opened = opened.into_iter();
-        let (mut changes, is_first_image) = (Vec::new(), before.brokers().len() == 0);
+        let (mut changed, mut opened_topics) = (Vec::new(), Vec::new());
+        let is_first_image = before.brokers().len() == 0;
         for PartialTopic { topic, before, slots, .. } in partial {
             let slots: Vec<Slot> =
                 slots.into_iter().filter_map(|slot| slot.or_else(|| opened.next())).collect();
@@ -143,43 +147,51 @@ impl Partitions {
                 let online = slots.iter().filter_map(Slot::online);
                 online.for_each(|partition| partition.replica().doubt());
             }
-            changes.extend(self.assign(&slots, &topic.partitions, before));
-            let (id, name) = (topic.id, topic.name.clone());
-            let logs = Arc::new(TopicLogs { id, name: name.clone(), slots });
-            self.by_name.write().insert(name, logs.clone());
-            self.by_id.write().insert(id, logs);
+            changed.extend(self.changed_roles(&slots, &topic.partitions, before));
+            opened_topics.push(Arc::new(TopicLogs {
+                id: topic.id,
+                name: topic.name.clone(),
+                slots,
+            }));
         }
-        changes
+        let threads = (changed.len() / ROLES_PER_THREAD).min(ROLE_THREADS);
+        let changes =
+            in_parallel(threads, &changed, |(partition, new)| self.assign(partition, new));
+        for logs in opened_topics {
+            self.by_name.write().insert(logs.name.clone(), logs.clone());
+            self.by_id.write().insert(logs.id, logs);
+        }
+        changes.into_iter().flatten().collect()
     }
 
-    /// Gives the replicas of changed partitions their roles.
-    fn assign(
+    /// The replicas whose partitions have changed, each with the controller's decision.
+    fn changed_roles(
         &self,
         slots: &[Slot],
         records: &[PartitionRecord],
         before: &[PartitionRecord],
-    ) -> Vec<RoleChange> {
-        let now_ms = steady_ms();
-        let mut changes = Vec::new();
+    ) -> Vec<(Arc<Partition>, Assignment)> {
+        let mut changed = Vec::new();
         for (at, (slot, record)) in slots.iter().zip(records).enumerate() {
             let Slot::Online(partition) = slot else { continue };
             let is_known = before.get(at).is_some_and(|old| {
                 old.partition_epoch == record.partition_epoch && self.is_replica(old)
             });
-            if is_known && partition.has_role() {
-                continue;
-            }
-            self.report_dir(partition, record);
-            // Taking the directory offline has logged an error.
-            let assigned = partition.assign(&Assignment::from(record), now_ms);
-            let Ok(transition) = assigned else { continue };
-            // Without the replicas that have left the ISR, more records may be committed.
-            self.replication.advance(partition, &mut partition.replica());
-            if transition != Transition::None {
-                changes.push(RoleChange { partition: partition.clone(), transition });
+            if !is_known || !partition.has_role() {
+                self.report_dir(partition, record);
+                changed.push((partition.clone(), Assignment::from(record)));
             }
         }
-        changes
+        changed
+    }
+
+    fn assign(&self, partition: &Arc<Partition>, new: &Assignment) -> Option<RoleChange> {
+        // Taking the directory offline has logged an error.
+        let transition = partition.assign(new, steady_ms()).ok()?;
+        // Without the replicas that have left the ISR, more records may be committed.
+        self.replication.advance(partition, &mut partition.replica());
+        (transition != Transition::None)
+            .then(|| RoleChange { partition: partition.clone(), transition })
     }
 
     /// Lets a replica lead that has compared its log in this epoch. Blocking.

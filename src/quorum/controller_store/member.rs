@@ -110,7 +110,8 @@ impl Member {
         };
         let seed = os.random_id().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
         let tell = move |event| drop(inbox.send(Message::Peer(event)));
-        let peers = Peers::new(tell, settings.connection.clone(), settings.identity());
+        let mut peers = Peers::new(tell, settings.connection.clone(), settings.identity());
+        peers.probes_machines = settings.probes_machines;
         let mut member = Member {
             os: os.clone(),
             node: settings.node.get(),

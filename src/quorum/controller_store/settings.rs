@@ -44,6 +44,8 @@ pub struct QuorumSettings {
     /// `min.insync.replicas`.
     pub min_isr: i32,
     pub arrival: Arrival,
+    /// Whether to probe the machine of a silent leader. A configured fetch timeout wins.
+    pub probes_machines: bool,
 }
 
 impl QuorumSettings {
@@ -55,6 +57,7 @@ impl QuorumSettings {
             cluster_id: String::new(),
             endpoints: Vec::new(),
             config: QuorumConfig::default(),
+            probes_machines: false,
             others: Vec::new(),
             snapshot_bytes,
             connection: ConnectionSettings::default(),

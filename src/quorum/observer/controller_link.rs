@@ -161,8 +161,12 @@ impl ControllerLink {
         };
         let known = news.wait_for(Option::is_some).await.map(|leader| leader.clone());
         let Some(leader) = known.map_err(|_| ControllerError::Stopped)? else { return Ok(None) };
-        let connection = self.link.to(&leader.address).await.map_err(lost)?;
         let is_other = |now: &Option<Leader>| now.as_ref().is_some_and(|now| *now != leader);
+        // A machine that is gone refuses no connection.
+        let connection = tokio::select! {
+            connection = self.link.to(&leader.address) => connection.map_err(lost)?,
+            _ = news.wait_for(is_other) => return Ok(None),
+        };
         tokio::select! {
             response = connection.call(request, within) => {
                 let response = response.map_err(lost)?;

@@ -16,6 +16,7 @@ impl Node {
     /// Has applied offset 0, and holds offsets 1 and 2.
     fn with_uncommitted_records() -> Node {
         let settings = ObserverSettings {
+            probes_machines: false,
             os: crate::os::Os::real(),
             node: BrokerId::new(7),
             directory_id: TopicId::ZERO,

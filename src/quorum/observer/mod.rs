@@ -10,7 +10,7 @@ pub(super) mod submit;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
 
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 
 pub use cluster_id::find as find_cluster_id;
 pub use controller_link::{ControllerError, ControllerLink, ControllerRequest};
@@ -19,8 +19,8 @@ use super::peers::{PeerEvent, Peers};
 use super::published::Published;
 use super::start_error::end_process;
 use super::{MetadataStore, StartError, Status, Submitted};
-use crate::base::{BrokerId, Offset, TopicId, millis};
-use crate::meta::{Command, Image};
+use crate::base::{BrokerId, TopicId, millis};
+use crate::meta::Command;
 use crate::net::ConnectionSettings;
 use crate::os::{Os, steady_ms};
 use crate::raft::QuorumIdentity;
@@ -37,6 +37,8 @@ pub struct ObserverSettings {
     /// `host:port` of controllers; at least one.
     pub controllers: Vec<String>,
     pub connection: ConnectionSettings,
+    /// Whether to probe the machine of a silent controller. A configured fetch timeout wins.
+    pub probes_machines: bool,
 }
 
 #[derive(Debug)]
@@ -63,11 +65,13 @@ impl Observer {
         };
         let (published, (inbox, events)) = (Published::new(), mpsc::channel());
         let follower = Follower::new(&settings, &cluster_id, published.clone());
-        let (tell, ObserverSettings { os, connection, .. }) = (inbox.clone(), settings);
+        let (tell, ObserverSettings { os, connection, probes_machines, .. }) =
+            (inbox.clone(), settings);
         let identity =
             QuorumIdentity { cluster_id: cluster_id.as_str().into(), listener: String::new() };
         let tell = move |event| drop(tell.send(Some(event)));
-        let peers = Peers::new(tell, connection.clone(), identity);
+        let mut peers = Peers::new(tell, connection.clone(), identity);
+        peers.probes_machines = probes_machines;
         let controller = Arc::new(ControllerLink::new(published.leader.subscribe(), connection));
         let observer = Observer { os, cluster_id, published, controller, inbox };
         let (complete, started) = oneshot::channel();

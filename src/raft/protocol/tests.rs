@@ -2,7 +2,7 @@ use bytes::Bytes;
 
 use super::*;
 use crate::base::Offset;
-use crate::raft::{Chunk, Fetch, FetchSnapshot, Fetched, LogEnd, Vote};
+use crate::raft::{Chunk, Endpoints, Fetch, FetchSnapshot, Fetched, LogEnd, Vote};
 use crate::record::control::Voter;
 use crate::wire::add_raft_voter::AddRaftVoterRequest;
 use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;

@@ -107,6 +107,7 @@ fn change_security(bootstrap: &str) {
 
 async fn observe(cluster: &KafkaCluster, node: i32) -> Arc<Observer> {
     let settings = ObserverSettings {
+        probes_machines: false,
         os: Os::real(),
         node: BrokerId::new(node),
         directory_id: TopicId([7; 16]),
