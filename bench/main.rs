@@ -26,6 +26,9 @@ use report::Report;
 use report::table::{Leg, Side};
 
 fn main() -> anyhow::Result<()> {
+    if let Ok(followers) = std::env::var(floors::chain::NODE) {
+        return floors::chain::serve(&followers);
+    }
     let options = Options::read();
     std::fs::create_dir_all(&options.dir)?;
     let filler = options.dir.join("filler");

@@ -108,7 +108,7 @@ pub fn by_klog(
 }
 
 /// The same by librdkafka: its records bear when they were due, in nanoseconds from the beginning on.
-fn by_librdkafka(
+pub fn by_librdkafka(
     address: &str,
     topic: &str,
     time: Duration,

@@ -70,6 +70,8 @@ pub enum Case {
     /// Three nodes: what a producer notices when a leader or the active controller is killed and when all are restarted in turn, and how
     /// long a node takes to have what it missed
     ClusterFailover,
+    /// Three nodes that are fully warmed up: bulk, a steady rate and transactions, through three clients; beside a bare chain of three processes
+    Headline,
     /// Dump a segment file, without a broker: headers and checksums, every record, memory; beside Kafka's DumpLogSegments and bare pread
     Dump,
 }
@@ -112,6 +114,7 @@ impl Case {
             Case::ClusterLatency => cluster::latency::run,
             Case::ClusterCoordinators => cluster::coordinators::run,
             Case::ClusterFailover => cluster::failover::run,
+            Case::Headline => cluster::headline::run,
             Case::Dump => dump::run,
         };
         measure(options, subject)
@@ -136,6 +139,7 @@ impl Case {
             Case::ClusterLatency => 15,
             Case::ClusterCoordinators => 16,
             Case::ClusterFailover => 17,
+            Case::Headline => 18,
             Case::Cluster
             | Case::Groups
             | Case::Members
@@ -153,7 +157,7 @@ impl Case {
 }
 
 /// The rows: what is measured.
-pub const ROWS: [(u8, &str); 17] = [
+pub const ROWS: [(u8, &str); 18] = [
     (1, "Produce 1 KiB in batches of 64 KiB, acks=1, one partition"),
     (2, "100 B, one record per request, 64 connections"),
     (3, "End to end at a steady rate, acks=all, linger.ms=0"),
@@ -171,6 +175,7 @@ pub const ROWS: [(u8, &str); 17] = [
     (15, "Three nodes: end to end at a steady rate, acks=all, linger.ms=0"),
     (16, "Three nodes: transactions and groups"),
     (17, "Three nodes: kills and restarts"),
+    (18, "Three nodes, warmed up"),
 ];
 
 /// What all rows of clusters have in common.
@@ -272,6 +277,11 @@ pub fn settings(row: u8, options: &Options) -> String {
              acknowledgements of a partition. Nodes are killed with kill -9. The one that returns has missed {} MiB, and {} records of 1 KiB a second are written beside \
              it. In the rolling restart, each node stops once the one before is in sync again.",
             o.missed_mib, o.live_rate
+        ),
+        18 => format!(
+            "Three nodes as in row 14, warmed up until their CPU time per record stops falling. Each load runs for {seconds} s; the steady one has {} records of 1 KiB \
+             a second. Bare is a chain of three processes that pass, write and confirm the same bytes.",
+            o.cluster_rate
         ),
         _ => format!(
             "{} MiB in batches of 64 KiB, records of {:?} B; fetch.queue.backoff.ms=5 for librdkafka, up to 10,000 records a poll for \

@@ -26,7 +26,7 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
             Figure::beside(name(what), done.latency_ms(of_1000), bare.latency_ms(of_1000))
         };
         figures.extend([
-            rate.aim(at_least(4.0, Of::Kafka)).aim(at_least(0.5, Of::Bare)),
+            rate.aim(at_least(4.0, Of::Kafka)).aim(at_least(0.65, Of::Bare)),
             latency("p50 ms", 500),
             latency("p99 ms", 990),
             Figure::new(name("broker CPU µs/request"), cpu_each(&done, used)),

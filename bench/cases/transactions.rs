@@ -1,5 +1,5 @@
-//! Transactions: how many a second, how soon what is committed is read, and what they cost beside plain records. Through our client, as
-//! librdkafka takes 100 ms for a commit, whatever the broker does.
+//! Transactions: how many a second, how soon what is committed is read, and what they cost beside plain records. Through klog's
+//! client; `headline` has librdkafka's too.
 
 use std::time::{Duration, Instant};
 

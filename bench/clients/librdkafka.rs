@@ -6,17 +6,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use rdkafka::bindings::{
-    rd_kafka_consume_batch_queue, rd_kafka_message_destroy, rd_kafka_queue_destroy,
-    rd_kafka_queue_get_consumer,
+    rd_kafka_commit_transaction, rd_kafka_consume_batch_queue, rd_kafka_message_destroy,
+    rd_kafka_queue_destroy, rd_kafka_queue_get_consumer,
 };
 use rdkafka::config::ClientConfig;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::KafkaError;
-use rdkafka::producer::{BaseProducer, BaseRecord, DeliveryResult, Producer, ProducerContext};
+use rdkafka::producer::{
+    BaseProducer, BaseRecord, DefaultProducerContext, DeliveryResult, Producer, ProducerContext,
+    ThreadedProducer,
+};
 use rdkafka::types::RDKafkaErrorCode;
 use rdkafka::{ClientContext, Offset, TopicPartitionList};
 
-use crate::clients::load::Work;
+use crate::clients::load::{Work, filling};
 use crate::clients::{BATCH, LINGER_MS, Pace, Steady};
 
 const STALL: Duration = Duration::from_secs(60);
@@ -84,6 +87,50 @@ pub fn produce(address: &str, work: &Work<'_>) -> anyhow::Result<()> {
         send(&producer, work.topic, value)?;
     }
     counted.settle(&producer, work.count)
+}
+
+/// Sends records with acks=all as fast as they are taken, and waits for the last acknowledgement. Returns their number.
+pub fn write_replicated(
+    address: &str,
+    topic: &str,
+    size: usize,
+    time: Duration,
+) -> anyhow::Result<u64> {
+    let (counted, value) = (Count::default(), filling(size));
+    let producer: BaseProducer<Count> = config(address)
+        .set("enable.idempotence", "true")
+        .set("batch.size", BATCH.to_string())
+        .set("linger.ms", LINGER_MS.to_string())
+        .set("queue.buffering.max.kbytes", "32768")
+        .create_with_context(counted.clone())?;
+    let (begin, mut count) = (Instant::now(), 0);
+    while begin.elapsed() < time {
+        (0..100).try_for_each(|_| send(&producer, topic, &value))?;
+        producer.poll(Duration::ZERO);
+        count += 100;
+    }
+    counted.settle(&producer, count).map(|()| count)
+}
+
+/// Commits transactions of one record, one after the other. Returns their number per second.
+pub fn commit(address: &str, topic: &str, time: Duration) -> anyhow::Result<f64> {
+    let producer: ThreadedProducer<DefaultProducerContext> =
+        config(address).set("transactional.id", "librdkafka").set("linger.ms", "0").create()?;
+    producer.init_transactions(STALL)?;
+    producer.client().fetch_metadata(Some(topic), STALL)?;
+    let (begin, value, mut count) = (Instant::now(), filling(100), 0);
+    while begin.elapsed() < time {
+        producer.begin_transaction()?;
+        producer
+            .send(BaseRecord::<[u8], _>::to(topic).payload(&value[..]))
+            .map_err(|(error, _)| error)?;
+        // The crate's own commit polls in steps of 100 ms.
+        // SAFETY: the producer outlives the call.
+        let error = unsafe { rd_kafka_commit_transaction(producer.client().native_ptr(), -1) };
+        ensure!(error.is_null(), "librdkafka could not commit");
+        count += 1;
+    }
+    Ok(f64::from(count) / begin.elapsed().as_secs_f64())
 }
 
 /// A consumer of these partitions, without a group.

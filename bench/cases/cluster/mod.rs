@@ -1,8 +1,8 @@
-//! Three nodes to be measured, each a broker and a controller. Both programs read the same settings, and all load comes from klog's client
-//! library.
+//! Three nodes to be measured, each a broker and a controller. Both programs read the same settings.
 
 pub mod coordinators;
 pub mod failover;
+pub mod headline;
 pub mod latency;
 mod probe;
 pub mod produce;
