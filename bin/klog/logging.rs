@@ -135,7 +135,9 @@ fn levels(own: LevelFilter) -> [(&'static str, LevelFilter); 2] {
 fn filter(levels: &[(&'static str, LevelFilter)]) -> Targets {
     levels.iter().fold(Targets::new(), |filter, (logger, level)| match *logger {
         ROOT_LOGGER => filter.with_default(*level),
-        "klog.broker" => filter.with_targets(BROKER.map(|part| (format!("klog::{part}"), *level))),
+        "klog.broker" => {
+            filter.with_targets(BROKER.map(|part| (["klog", part].join("::"), *level)))
+        }
         target => filter.with_target(target.replace('.', "::"), *level),
     })
 }

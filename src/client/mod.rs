@@ -24,10 +24,12 @@
 //! reports each record that it could not deliver.
 
 mod admin;
+pub mod assignor;
 mod cluster;
 mod config;
 mod consumer;
 mod coordinator;
+mod decode;
 mod deprecated;
 mod endpoint;
 mod error;
@@ -44,6 +46,7 @@ mod producer;
 mod random;
 mod record;
 mod runtime;
+mod subscription;
 
 pub use admin::{
     ActiveProducer, Admin, BatchChecksum, BrokerInfo, ClientQuota, ClusterDescription,
@@ -55,6 +58,7 @@ pub use admin::{
     RegisteredBroker, ReplicaBatches, ReplicaMove, ScramUser, TopicDescription, TopicListing,
     TransactionDescription, TransactionFilter, TransactionListing, TransactionState,
 };
+pub use assignor::Assignor;
 pub use config::{
     Acks, AddressFamily, ClientConfig, Compression, ConsumerConfig, GroupConfig, Isolation,
     OffsetReset, ProducerConfig, PropertyError, Role, parse_bootstrap_servers, parse_properties,
@@ -66,8 +70,7 @@ pub use deprecated::{Choice, Ends, Polled, Routed, Share};
 pub use error::{
     ClientError, ConnectionError, ConsumeError, Error, ErrorKind, GroupError, ProduceError,
 };
-pub use group::assignor::{self, Assignor};
-pub use group::{GroupConsumer, GroupEvent, Subscription};
+pub use group::{GroupConsumer, GroupEvent};
 pub use group_offsets::{CommittedOffset, GroupOffsets};
 pub use handle::Client;
 pub use partitioner::{
@@ -81,6 +84,7 @@ pub use producer::transaction::{
 pub use producer::{Delivery, Producer, Totals};
 pub use record::{ConsumedRecord, Header, ProducerRecord, RecordMetadata, StartAt};
 pub use runtime::runtime;
+pub use subscription::Subscription;
 
 pub use bytes::Bytes;
 pub use bytestring::ByteString;

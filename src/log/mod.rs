@@ -20,6 +20,7 @@
 //!
 //! Damage is reported, never skipped. A deleted file is renamed first and removed later.
 
+mod aborted;
 mod append;
 mod check;
 mod checkpoint_file;

@@ -36,7 +36,7 @@ impl ReplicationQuota {
     pub fn wait_ms(&mut self, now_ms: i64) -> Option<i64> {
         let (bytes, oldest) = self.rate.used(now_ms, self.windows)?;
         let elapsed_ms = (now_ms - oldest.start).max(self.windows.length_ms);
-        let bytes_ms = bytes as u128 * 1000;
+        let bytes_ms = u128::from(bytes as u64) * 1000;
         let limit = u128::from(self.limit);
         if bytes_ms <= limit * u128::from(elapsed_ms.unsigned_abs()) {
             return None;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::Instant;
 
 use super::super::config::ConsumerConfig;
-use super::super::consumer::{FirstRecordResult, first_record};
+use super::super::decode::{FirstRecordResult, first_record};
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::partitions::partition_error;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::value::{self, Expected};
-use crate::client::group::assignor::Assignor;
+use crate::client::assignor::Assignor;
 
 /// Settings of a member of a consumer group.
 #[derive(Clone, Debug)]

@@ -15,7 +15,6 @@ pub use group::GroupConfig;
 pub use properties::{PropertyError, Role};
 pub use properties_file::{parse_properties, shared_properties};
 pub use servers::parse_bootstrap_servers;
-pub(super) use value::Expected;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -7,10 +7,8 @@
 //!
 //! [`poll`]: Consumer::poll
 
-mod completed_fetch;
 mod fetch_session;
 mod fetcher;
-mod first_record;
 mod partition_state;
 mod poll_timer;
 mod subscription_state;
@@ -24,7 +22,6 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-pub(super) use first_record::{FirstRecordResult, first_record};
 pub use partition_state::Watermarks;
 pub(super) use subscription_state::InitialPosition;
 

@@ -6,10 +6,10 @@ use tokio::time::{Duration, Instant};
 
 use super::super::cluster::Topic;
 use super::super::config::{ConsumerConfig, Isolation};
+use super::super::decode::CompletedFetch;
 use super::super::error::ConsumeError;
 use super::super::outage::OutageReporter;
 use super::super::record::{ConsumedRecord, StartAt};
-use super::completed_fetch::CompletedFetch;
 use crate::base::{TopicId, TopicPartition};
 
 /// The next request that a partition needs.

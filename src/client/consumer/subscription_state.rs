@@ -9,9 +9,9 @@ use tokio::time::{Duration, Instant};
 
 use super::super::cluster::{Cluster, Topic};
 use super::super::config::{ConsumerConfig, OffsetReset};
+use super::super::decode::CompletedFetch;
 use super::super::error::{ClientError, ConsumeError};
 use super::super::record::{ConsumedRecord, StartAt};
-use super::completed_fetch::CompletedFetch;
 use super::fetch_session::{PartitionRequest, WantedPartitions};
 use super::partition_state::{FetchState, PartitionState, Watermarks};
 use crate::base::{ErrorCode, TopicName, TopicPartition};

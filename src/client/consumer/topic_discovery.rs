@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use super::super::admin::Admin;
 use super::super::error::ClientError;
-use super::super::group::Subscription;
 use super::super::record::StartAt;
+use super::super::subscription::Subscription;
 use super::subscription_state::InitialPosition;
 use super::{Consumer, ConsumerShared};
 use crate::base::{TopicName, TopicPartition};

@@ -5,14 +5,15 @@ mod operation;
 mod produce;
 #[cfg(test)]
 mod tests;
+mod transaction;
 
 pub use crate::net::ConnectionError;
 pub use consume::{ConsumeError, GroupError};
 pub use operation::ClientError;
 pub use produce::ProduceError;
 
+pub use self::transaction::{AbortCause, ErrorClass, TransactionError};
 use super::config::PropertyError;
-use super::producer::transaction::{AbortCause, ErrorClass, TransactionError};
 use crate::base::{ErrorCode, InvalidTopicName};
 
 /// Any error of the client. Each error type of this module converts into it, so `?` works for all

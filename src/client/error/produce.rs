@@ -1,8 +1,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::super::producer::transaction::{ErrorClass, TransactionError};
 use super::operation::{BrokerMessage, ClientError};
+use super::transaction::{ErrorClass, TransactionError};
 use crate::base::{ErrorCode, TopicName};
 
 /// Why a record was not delivered.

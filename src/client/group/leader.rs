@@ -6,9 +6,9 @@ use std::time::Duration;
 use bytestring::ByteString;
 use tokio::time::Instant;
 
+use super::super::assignor::{Assignments, Assignor, Member, Members, TopicInfo, Topics};
 use super::super::cluster::Cluster;
 use super::super::handle::Client;
-use super::assignor::{Assignments, Assignor, Member, Members, TopicInfo, Topics};
 use crate::base::TopicName;
 use crate::group::protocol::Subscription;
 use crate::wire::join_group::JoinGroupResponseMember;

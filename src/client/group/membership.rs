@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::super::assignor::{Assignments, Assignor};
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::GroupShared;
-use super::assignor::{Assignments, Assignor};
 use super::leader::{self, TopicSnapshot};
 use super::member::Step;
 use super::requests::{self, JoinMetadata, MemberGeneration};

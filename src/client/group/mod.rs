@@ -5,7 +5,6 @@
 //! revocation completes when the program polls again. Until then the program owns the partitions,
 //! and can finish its work and commit.
 
-pub mod assignor;
 mod commit;
 mod leader;
 mod member;
@@ -28,7 +27,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-pub use self::subscription::Subscription;
+use super::subscription::Subscription;
 
 use self::member::{Member, MemberConfig, RebalanceEvent};
 use self::stored_offsets::StoredOffsets;

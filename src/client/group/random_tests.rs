@@ -10,8 +10,8 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::time::Instant;
 
+use super::super::assignor::{Assignor, Member as Told, Members, TopicInfo, Topics};
 use super::super::config::GroupConfig;
-use super::assignor::{Assignor, Member as Told, Members, TopicInfo, Topics};
 use super::member::{Member, MemberConfig, RebalanceEvent, Step};
 use super::requests::{self, JoinMetadata, MemberGeneration};
 use crate::base::{ErrorCode, TopicName, TopicPartition};

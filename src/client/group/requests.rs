@@ -6,9 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use bytestring::ByteString;
 
+use super::super::assignor::{Assignments, Assignor};
 use super::super::config::GroupConfig;
 use super::super::group_offsets::{self, CommittedOffset};
-use super::assignor::{Assignments, Assignor};
 use crate::base::{TopicName, TopicPartition, group_by_topic};
 use crate::group::protocol::{Assignment, CONSUMER, NEWEST, PartitionsByName, Subscription};
 use crate::wire::heartbeat::HeartbeatRequest;

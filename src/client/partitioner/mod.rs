@@ -8,8 +8,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 pub use murmur2::murmur2;
 
-use super::config::Expected;
-
 /// The parts of a record that a partitioner may use.
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionerInput<'a> {
@@ -113,7 +111,7 @@ impl Partitioner for RandomPartitioner {
 ///
 /// # Errors
 /// The valid names, as text.
-pub fn by_name(name: &str) -> Result<Arc<dyn Partitioner>, Expected> {
+pub fn by_name(name: &str) -> Result<Arc<dyn Partitioner>, &'static str> {
     match name {
         "murmur2" | "murmur2_random" => Ok(Arc::new(DefaultPartitioner)),
         "crc32" | "consistent_random" => Ok(Arc::new(Crc32Partitioner)),
@@ -125,7 +123,7 @@ pub fn by_name(name: &str) -> Result<Arc<dyn Partitioner>, Expected> {
 }
 
 /// Finds a partitioner by the name of its class in Java's client.
-pub(super) fn by_java_class(name: &str) -> Result<Arc<dyn Partitioner>, Expected> {
+pub(super) fn by_java_class(name: &str) -> Result<Arc<dyn Partitioner>, &'static str> {
     match name {
         "org.apache.kafka.clients.producer.RoundRobinPartitioner" => by_name("round-robin"),
         _ => Err(

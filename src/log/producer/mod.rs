@@ -10,7 +10,7 @@ mod transactions;
 mod unsettled_markers;
 mod verification_guard;
 
-pub use replay::TxnMarker;
+pub use super::scan::TxnMarker;
 pub use snapshot::{
     SnapshotEntry, SnapshotError, entries as snapshot_entries, read as read_producer_snapshot,
     write as write_producer_snapshot,

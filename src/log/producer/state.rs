@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::replay::TxnMarker;
+use super::TxnMarker;
 use super::transactions::EndTxn;
 use super::verification_guard::VerificationState;
 use crate::base::{Offset, ProducerId, Protection};

@@ -1,6 +1,6 @@
 //! Transaction markers (KIP-98, KIP-890).
 
-use super::replay::TxnMarker;
+use super::TxnMarker;
 use super::state::ProducerStateEntry;
 use crate::base::{LeaderEpoch, Millis};
 use crate::log::Log;

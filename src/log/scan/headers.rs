@@ -4,8 +4,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::FileBatch;
+use super::TxnMarker;
 use crate::log::error::{ReadError, StorageError};
-use crate::log::producer::TxnMarker;
 use crate::os::{DiskFile, FileSlice};
 use crate::record::{Batch, BatchHeader, HEADER_LEN, Prefix};
 

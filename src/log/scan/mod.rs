@@ -5,10 +5,12 @@
 
 mod checksums;
 mod headers;
+mod marker;
 mod verifier;
 
 pub use checksums::{ChecksumScan, ScanError};
 pub use headers::HeaderScan;
+pub use marker::TxnMarker;
 pub use verifier::BatchVerifier;
 
 use super::segment::BatchSummary;

@@ -6,8 +6,8 @@ use crate::log::{FileCache, OpenError};
 use crate::meta::records::cluster::FeatureLevelRecord;
 use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::meta::{DirLoad, METADATA_VERSION, NewTopic};
-use crate::quorum::format_with;
 use crate::quorum::snapshot::{self, Content, SnapshotId};
+use crate::quorum::{Image, format_with};
 use crate::record::control::ControlRecord;
 
 fn start(folder: &Path) -> (LogDir, Result<ControllerStore, StartError>) {

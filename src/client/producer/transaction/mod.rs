@@ -4,7 +4,6 @@
 //! of its own sends the requests; the producer's background task sends the batches.
 
 mod driver;
-mod error;
 mod error_action;
 mod manager;
 #[cfg(test)]
@@ -20,8 +19,8 @@ use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-pub use self::error::{AbortCause, ErrorClass, TransactionError};
 pub(super) use self::manager::DropPolicy;
+pub use super::super::error::{AbortCause, ErrorClass, TransactionError};
 
 use self::manager::{TransactionManager, TransactionVersion};
 use super::super::config::{Acks, ProducerConfig};

@@ -19,8 +19,8 @@ use super::super::super::error::ProduceError;
 use super::super::super::group_offsets::GroupOffsets;
 use super::super::window::ProducerIdAndEpoch;
 use super::GroupMetadata;
-use super::error::{AbortCause, TransactionError};
 use super::error_action::is_fatal_to_records;
+use super::{AbortCause, TransactionError};
 use crate::base::{ErrorCode, TopicPartition};
 
 pub(in super::super) use step::DropPolicy;

@@ -2,7 +2,7 @@
 
 use super::super::super::super::error::ClientError;
 use super::super::super::window::ProducerIdAndEpoch;
-use super::super::error::AbortCause;
+use super::super::AbortCause;
 use super::super::error_action::{ErrorAction, most_severe};
 use super::{ManagerState, NextAction, Step, StepResult, TransactionManager, TransactionVersion};
 use crate::base::ErrorCode;

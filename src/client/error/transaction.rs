@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::super::super::error::{ClientError, ProduceError};
+use super::{ClientError, ProduceError};
 use crate::base::ErrorCode;
 
 /// Why a call of a transactional producer failed. [`Self::class`] tells how to react.

@@ -15,13 +15,13 @@ use crate::record::{
 
 /// The data of one partition from one fetch, and how much of it is read.
 #[derive(Debug)]
-pub(super) struct CompletedFetch {
+pub(in crate::client) struct CompletedFetch {
     batches: Batches,
     /// (first offset, producer id) of aborted transactions, by first offset.
     aborted: VecDeque<(i64, i64)>,
     aborting: HashSet<i64>,
     current_batch: Option<CurrentBatch>,
-    pub(super) bytes: usize,
+    pub(in crate::client) bytes: usize,
 }
 
 #[derive(Debug)]
@@ -33,7 +33,7 @@ struct CurrentBatch {
 }
 
 impl CompletedFetch {
-    pub(super) fn new(bytes: Bytes, mut aborted: Vec<(i64, i64)>) -> CompletedFetch {
+    pub(in crate::client) fn new(bytes: Bytes, mut aborted: Vec<(i64, i64)>) -> CompletedFetch {
         aborted.sort_unstable();
         CompletedFetch {
             bytes: bytes.len(),
@@ -50,7 +50,7 @@ impl CompletedFetch {
     ///
     /// # Errors
     /// `Corrupt`; `position` is then that of the damaged batch or record.
-    pub(super) fn read(
+    pub(in crate::client) fn read(
         &mut self,
         key: &TopicPartition,
         position: &mut i64,
