@@ -3,11 +3,12 @@ use std::path::Path;
 use super::*;
 use crate::base::{BrokerId, Millis};
 use crate::log::{FileCache, OpenError};
+use crate::meta::Image;
 use crate::meta::records::cluster::FeatureLevelRecord;
 use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::meta::{DirLoad, METADATA_VERSION, NewTopic};
+use crate::quorum::format_with;
 use crate::quorum::snapshot::{self, Content, SnapshotId};
-use crate::quorum::{Image, format_with};
 use crate::record::control::ControlRecord;
 
 fn start(folder: &Path) -> (LogDir, Result<ControllerStore, StartError>) {

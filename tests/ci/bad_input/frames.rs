@@ -182,6 +182,9 @@ fn requests_without_records_have_a_lower_size_limit() {
     let mut raw = Raw::connect(broker.address());
     raw.send_body::<MetadataRequest>(1, &vec![0; 9 * MIB]);
     assert!(raw.is_closed());
-    assert_logged(&broker, &["a request of API 3 has", "without records may have 8388608"]);
+    assert_logged(
+        &broker,
+        &["a request of Metadata (API 3) has", "without records may have 8388608"],
+    );
     assert_still_serves(&broker);
 }

@@ -143,7 +143,7 @@ fn set_broker_key(name: &str, value: &str) -> Answer {
 const ON_PURPOSE: &[(&str, &str, &str)] = &[
     ("authorizer.class.name", "non-null", "klog runs no Java plug-ins"),
     ("authorizer.class.name", "string", "as non-null"),
-    ("broker.id", "its default", "-1 stands for none"),
+    ("broker.id", "-1", "it stands for none"),
     (
         "connections.max.idle.ms",
         "0",

@@ -93,8 +93,10 @@ impl Nodes {
     }
 
     pub fn spawn(&mut self, node: usize, command: &mut Command) {
-        let earlier =
-            File::options().create(true).append(true).open(self.path(&format!("{node}.old")));
+        let earlier = File::options()
+            .create(true)
+            .append(true)
+            .open(self.path(&format!("{node}.earlier-log")));
         earlier.unwrap().write_all(self.log(node).as_bytes()).unwrap();
         let file = |ending: &str| File::create(self.path(&format!("{node}.{ending}"))).unwrap();
         let child = command.stdout(file("out")).stderr(file("log")).spawn().unwrap();
@@ -324,7 +326,7 @@ impl Drop for Nodes {
         }
         if std::thread::panicking() {
             for node in 1..=NODES {
-                let earlier = fs::read_to_string(self.path(&format!("{node}.old")));
+                let earlier = fs::read_to_string(self.path(&format!("{node}.earlier-log")));
                 let Ok(log) = earlier.map(|earlier| earlier + &self.log(node)) else { continue };
                 let lines = Vec::from_iter(log.lines());
                 println!("node {node}:\n{}", lines[lines.len().saturating_sub(60)..].join("\n"));
