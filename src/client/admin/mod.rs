@@ -16,6 +16,7 @@ mod partitions;
 mod quorum;
 mod quotas;
 mod reassignments;
+mod samples;
 #[cfg(test)]
 mod tests;
 mod text_enum;

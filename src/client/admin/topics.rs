@@ -167,6 +167,20 @@ impl Admin {
         Ok(described.collect())
     }
 
+    /// Describes all topics that the client may see, including internal ones, sorted by name.
+    ///
+    /// # Errors
+    /// If no broker answers.
+    pub async fn describe_all_topics(&self) -> Result<Vec<TopicDescription>, ClientError> {
+        let topics = self.metadata(None).await?;
+        let described = topics.iter().filter_map(|topic| {
+            describe(&TopicName::new(topic.name.as_deref()?).ok()?, Some(topic)).ok()
+        });
+        let mut out = Vec::from_iter(described);
+        out.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(out)
+    }
+
     async fn metadata(
         &self,
         names: Option<&[TopicName]>,
