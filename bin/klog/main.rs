@@ -24,6 +24,7 @@ mod record;
 mod security;
 mod selection;
 mod signals;
+mod survey;
 mod values;
 
 use std::process::ExitCode;

@@ -32,5 +32,6 @@ pub mod server;
 pub mod shared_kafka;
 pub mod signal;
 pub mod specs;
+pub mod toolkit;
 pub mod undetectable;
 pub mod wait;

@@ -9,3 +9,4 @@ mod operators;
 mod quorum_failover;
 mod soak;
 mod soak_clients;
+mod toolkit;

@@ -1,10 +1,13 @@
 //! One module per command.
 
 pub mod acls;
+pub mod apply;
 pub mod cluster;
 pub mod completions;
 pub mod consume;
+pub mod doctor;
 pub mod dump_segment;
+pub mod export;
 pub mod groups;
 pub mod help;
 pub mod man;
@@ -14,6 +17,7 @@ pub mod quotas;
 pub mod serve;
 pub mod simulate;
 pub mod tokens;
+pub mod top;
 pub mod topics;
 pub mod transactions;
 pub mod users;

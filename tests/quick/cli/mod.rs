@@ -1,10 +1,12 @@
 //! Tests of the command line: real processes, a real broker on a free port, files and pipes.
 
 mod acls;
+mod apply;
 mod cluster;
 mod consume;
 mod consume_group;
 mod copy;
+mod doctor;
 mod dump_segment;
 mod forensics_page;
 mod generated;
@@ -23,6 +25,7 @@ mod serve_cluster;
 mod simulate;
 mod tables;
 mod terminal;
+mod top;
 mod topics;
 mod transactions;
 mod usage;

@@ -19,6 +19,7 @@ pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
 use crate::logging::LogArgs;
+use crate::survey::address;
 use crate::values;
 
 /// Show the state of the cluster; change its nodes and settings
@@ -74,13 +75,5 @@ async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         Some(Command::Recover(args)) => recover::run(args).await,
         Some(Command::Disks(args)) => disks::run(args).await,
         Some(Command::Scrub(args)) => scrub::run(args, log).await,
-    }
-}
-
-/// `host:port`, with brackets around an IPv6 address.
-fn address(host: &str, port: impl std::fmt::Display) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
     }
 }

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use klog::client::{QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
 use serde::Serialize;
 
-use super::survey::{Controllers, Survey, Told};
-use crate::cmd::cluster::address;
+use super::{Controllers, Survey, Told, address};
 use crate::output::{Row, or_dash, size};
 
 /// A voter that fetches later than this is not running, or cut off. Kafka's controllers fetch at least
@@ -57,20 +56,20 @@ pub struct NodeRow {
     kind: &'static str,
     pub node: i32,
     /// As in `process.roles`; `None` if the cluster does not tell.
-    role: Option<&'static str>,
+    pub role: Option<&'static str>,
     rack: Option<String>,
     pub address: Option<String>,
     /// Only klog tells its version.
     version: Option<String>,
     pub state: State,
     /// Partitions that the broker leads.
-    leads: Option<usize>,
+    pub leads: Option<usize>,
     #[serde(skip)]
-    replicas: usize,
+    pub replicas: usize,
     /// The size of all replicas on the broker.
-    size_bytes: Option<i64>,
+    pub size_bytes: Option<i64>,
     /// The free space of the log directory that has least.
-    free_bytes: Option<i64>,
+    pub free_bytes: Option<i64>,
 }
 
 impl NodeRow {
@@ -120,10 +119,7 @@ impl Row for NodeRow {
 /// The nodes of a cluster by id: registered brokers, controllers, and brokers that are only known from
 /// their replicas.
 pub fn nodes(survey: &Survey) -> Vec<NodeRow> {
-    let quorum = match &survey.controllers {
-        Controllers::Quorum(quorum) => Some(quorum),
-        Controllers::Broker(_) | Controllers::Missing | Controllers::Hidden => None,
-    };
+    let quorum = survey.quorum();
     let duties = duties(&survey.topics);
     let mut rows: BTreeMap<i32, NodeRow> = BTreeMap::new();
     for broker in &survey.brokers {

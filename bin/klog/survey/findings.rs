@@ -1,8 +1,8 @@
 //! Descriptions of a cluster's problems.
 
+use super::Controllers;
 use super::nodes::{NodeRow, State};
 use super::partitions::{Lack, PartitionRow};
-use super::survey::Controllers;
 use crate::exit::advise;
 use crate::output::count;
 
@@ -57,7 +57,7 @@ pub fn error(
     })
 }
 
-fn about(node: &NodeRow) -> Option<String> {
+pub fn about(node: &NodeRow) -> Option<String> {
     let id = node.node;
     Some(match node.state {
         State::Online | State::Observer | State::Unknown => return None,

@@ -1,22 +1,16 @@
 //! `klog cluster` without a command: nodes, controllers, and what is wrong.
 
-mod findings;
-mod nodes;
-mod partitions;
-mod survey;
-mod voters;
-
 use std::time::{Duration, Instant};
 
 use klog::client::{Client, QuorumDescription};
 use serde::Serialize;
 
-use self::nodes::NodeRow;
-use self::partitions::PartitionRow;
-use self::survey::{Controllers, Survey};
 use crate::admin_args::{self, Common};
 use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
+use crate::survey::nodes::{self, NodeRow};
+use crate::survey::partitions::{self, PartitionRow};
+use crate::survey::{Controllers, Survey, findings, voters};
 
 pub const HELP: &str = "JSON and plain output have a line for the cluster, for each node and for each partition with a problem.
 The field `kind` tells them apart.
@@ -78,8 +72,7 @@ impl Look {
         let patient = admin_args::client(&common.client).await?;
         let survey = Survey::make(&client, &patient, common.client.timeout()).await?;
         let nodes = nodes::nodes(&survey);
-        let is_silent = |id: i32| survey.answers.get(&id).is_some_and(Option::is_none);
-        let partitions = partitions::lacking(&survey.topics, &survey.moving, is_silent);
+        let partitions = survey.lacking();
         Ok(Look { client, survey, nodes, partitions })
     }
 
@@ -91,10 +84,7 @@ impl Look {
     }
 
     fn quorum(&self) -> Option<&QuorumDescription> {
-        match &self.survey.controllers {
-            Controllers::Quorum(quorum) => Some(quorum),
-            Controllers::Broker(_) | Controllers::Missing | Controllers::Hidden => None,
-        }
+        self.survey.quorum()
     }
 
     /// Whether each voter has caught up since the first look. A controller that has just stopped counts as

@@ -28,8 +28,8 @@ impl Lack {
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub struct PartitionRow {
     kind: &'static str,
-    topic: String,
-    partition: i32,
+    pub topic: String,
+    pub partition: i32,
     pub state: Lack,
     pub leader: Option<i32>,
     replicas: Vec<i32>,
@@ -62,7 +62,8 @@ impl Row for PartitionRow {
     }
 }
 
-fn ids(ids: &[i32]) -> String {
+/// `1,2,3`, or a dash for none.
+pub fn ids(ids: &[i32]) -> String {
     let texts: Vec<String> = ids.iter().map(ToString::to_string).collect();
     if texts.is_empty() { "-".to_owned() } else { texts.join(",") }
 }

@@ -2,7 +2,7 @@
 
 use klog::client::{QuorumDescription, QuorumReplica};
 
-use super::survey::Survey;
+use super::Survey;
 
 /// A problem of the quorum, with its way out.
 pub struct Finding {

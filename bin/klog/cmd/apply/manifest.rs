@@ -1,0 +1,348 @@
+//! Reads the wanted state from files. Reports all problems at once, each with its file and line.
+
+use std::collections::BTreeMap;
+use std::io::{IsTerminal as _, Read as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use klog::auth::{Acl, PatternType, Permission, WILDCARD};
+use klog::base::{TopicName, decode_text};
+use klog::client::ByteString;
+use klog::config::nearest;
+use klog::quota::{QuotaEntity, QuotaKey};
+use regex::Regex;
+
+use super::yaml::{self, Entry, Place, Problem, Value};
+use super::{DEFAULT, UNMANAGED};
+use crate::cmd::acls::{operation, principal, target};
+use crate::exit::{advise, usage};
+use crate::values;
+
+/// Values with the place that sets them.
+pub type Placed<K, V> = BTreeMap<K, (V, Place)>;
+
+/// The union of all files. A section that no file has is `None`: klog leaves it alone.
+#[derive(Default)]
+pub struct Manifest {
+    pub configs: Option<Placed<String, String>>,
+    pub topics: Placed<TopicName, Topic>,
+    /// The topics that `--prune` may delete, per document with topics; `None` for all.
+    scopes: Vec<Option<Regex>>,
+    pub acls: Option<BTreeMap<Acl, Place>>,
+    pub quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
+}
+
+pub struct Topic {
+    /// `None`: the default for a new topic, and no change for an existing one.
+    pub partitions: Option<(i32, Place)>,
+    pub replication_factor: Option<(i16, Place)>,
+    /// `None` if they are unmanaged.
+    pub configs: Option<Placed<String, String>>,
+}
+
+/// The names and texts of the files.
+///
+/// # Errors
+/// If a file cannot be read, or is no text.
+pub fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
+    if files.is_empty() && std::io::stdin().is_terminal() {
+        return Err(advise(
+            usage("name a file to apply"),
+            "`klog export > cluster.yaml` makes one",
+        ));
+    }
+    let source = |path: &Path| {
+        let mut bytes = Vec::new();
+        let (name, read) = match path == Path::new("-") {
+            true => ("stdin".to_owned(), std::io::stdin().read_to_end(&mut bytes)),
+            false => {
+                let file = std::fs::File::open(path);
+                (path.display().to_string(), file.and_then(|mut it| it.read_to_end(&mut bytes)))
+            }
+        };
+        read.with_context(|| format!("cannot read {name}"))?;
+        let text = decode_text(&bytes).with_context(|| format!("cannot read {name}"))?;
+        Ok((name, text.into_owned()))
+    };
+    match files {
+        [] => Ok(vec![source(Path::new("-"))?]),
+        files => files.iter().map(|path| source(path)).collect(),
+    }
+}
+
+impl Manifest {
+    /// # Errors
+    /// All problems of the files.
+    pub fn read(sources: &[(String, String)]) -> Result<Manifest, Vec<Problem>> {
+        let mut reader = Reader::default();
+        for (file, text) in sources {
+            let Some(mut documents) = reader.ok(yaml::parse(file, text)) else { continue };
+            documents.retain(|document| !matches!(*document.value, Value::Null));
+            // A failed export leaves an empty file, and the cluster would seem to match.
+            if documents.is_empty() {
+                let place = Place { file: file.as_str().into(), line: 1 };
+                reader.problems.push(place.problem("the file is empty"));
+            }
+            for node in documents {
+                reader.document(&Entry { key: "the file".into(), place: node.place.clone(), node });
+            }
+        }
+        if reader.problems.is_empty() { Ok(reader.manifest) } else { Err(reader.problems) }
+    }
+
+    /// Whether the files claim to list all topics with a name like this.
+    pub fn covers(&self, topic: &str) -> bool {
+        self.scopes.iter().any(|scope| scope.as_ref().is_none_or(|scope| scope.is_match(topic)))
+    }
+}
+
+#[derive(Default)]
+struct Reader {
+    manifest: Manifest,
+    problems: Vec<Problem>,
+}
+
+type Fields<'a> = BTreeMap<&'a str, &'a Entry>;
+
+impl Reader {
+    fn ok<T>(&mut self, result: Result<T, Problem>) -> Option<T> {
+        result.map_err(|problem| self.problems.push(problem)).ok()
+    }
+
+    fn entries<'a>(&mut self, entry: &'a Entry) -> &'a [Entry] {
+        let problem = || entry.place.problem(format!("{} needs lines of `key: value`", entry.key));
+        let entries = match &*entry.node.value {
+            Value::Map(entries) => Ok(entries.as_slice()),
+            Value::Null => Ok(&[][..]),
+            Value::Text(_) | Value::List(_) => Err(problem()),
+        };
+        self.ok(entries).unwrap_or_default()
+    }
+
+    /// The items of a list, each as an entry with the name `item`.
+    fn items(&mut self, entry: &Entry, item: &str) -> Vec<Entry> {
+        let nodes = match &*entry.node.value {
+            Value::List(nodes) => Ok(nodes.as_slice()),
+            Value::Null => Ok(&[][..]),
+            Value::Text(_) | Value::Map(_) => Err(entry
+                .place
+                .problem(format!("{} needs a list: begin each item with -", entry.key))),
+        };
+        let nodes = self.ok(nodes).unwrap_or_default().iter().cloned();
+        nodes.map(|node| Entry { key: item.to_owned(), place: node.place.clone(), node }).collect()
+    }
+
+    /// The entries of a mapping with fixed keys.
+    fn fields<'a>(&mut self, entry: &'a Entry, known: &[&str]) -> Fields<'a> {
+        let mut fields = Fields::new();
+        for field in self.entries(entry) {
+            let key = field.key.as_str();
+            if known.contains(&key) {
+                fields.insert(key, field);
+                continue;
+            }
+            self.problems.push(field.place.problem(match nearest(key, known.iter().copied()) {
+                Some(near) => format!("unknown key {key}: did you mean {near}?"),
+                None => format!("unknown key {key}: the keys here are {}", known.join(", ")),
+            }));
+        }
+        fields
+    }
+
+    /// Parses the value of an entry. The items of a list are joined with commas, as in Kafka.
+    fn value<T>(&mut self, entry: &Entry, parse: impl Fn(&str) -> Result<T, String>) -> Option<T> {
+        let text = |value: &Value| match value {
+            Value::Text(text) => Some(text.clone()),
+            Value::Null | Value::List(_) | Value::Map(_) => None,
+        };
+        let text = match &*entry.node.value {
+            Value::List(items) => {
+                let items: Option<Vec<_>> = items.iter().map(|item| text(&item.value)).collect();
+                items.map(|items| items.join(","))
+            }
+            other => text(other),
+        };
+        let key = &entry.key;
+        let parsed = match text {
+            Some(text) => parse(&text).map_err(|why| format!("{key} cannot be \"{text}\": {why}")),
+            None => Err(format!("{key} needs a value")),
+        };
+        self.ok(parsed.map_err(|text| entry.place.problem(text)))
+    }
+
+    /// Adds a value that only one place may set.
+    fn once<K: Ord, V>(&mut self, all: &mut Placed<K, V>, key: K, value: V, entry: &Entry) {
+        if let Some((_, first)) = all.insert(key, (value, entry.place.clone())) {
+            let text = format!("{} is already set in {first}", entry.key);
+            self.problems.push(entry.place.problem(text));
+        }
+    }
+
+    fn document(&mut self, document: &Entry) {
+        let fields = self.fields(document, &["configs", "only_topics", "topics", "acls", "quotas"]);
+        if let Some(entry) = fields.get("configs") {
+            let mut all = self.manifest.configs.take().unwrap_or_default();
+            self.configs(entry, &mut all);
+            self.manifest.configs = Some(all);
+        }
+        let scope = fields.get("only_topics").and_then(|it| self.value(it, values::whole_name));
+        if let Some(entry) = fields.get("topics") {
+            self.manifest.scopes.push(scope);
+            let mut all = std::mem::take(&mut self.manifest.topics);
+            self.entries(entry).iter().for_each(|topic| self.topic(topic, &mut all));
+            self.manifest.topics = all;
+        }
+        if let Some(entry) = fields.get("acls") {
+            let mut all = self.manifest.acls.take().unwrap_or_default();
+            for item in self.items(entry, "an ACL") {
+                let acls = self.acls(&item).unwrap_or_default();
+                all.extend(acls.into_iter().map(|acl| (acl, item.place.clone())));
+            }
+            self.manifest.acls = Some(all);
+        }
+        if let Some(entry) = fields.get("quotas") {
+            let mut all = self.manifest.quotas.take().unwrap_or_default();
+            self.items(entry, "a quota").iter().for_each(|item| self.quota(item, &mut all));
+            self.manifest.quotas = Some(all);
+        }
+    }
+
+    fn configs(&mut self, entry: &Entry, all: &mut Placed<String, String>) {
+        for config in self.entries(entry) {
+            if let Some(value) = self.value(config, |text| Ok(without_unit(&config.key, text))) {
+                self.once(all, config.key.clone(), value, config);
+            }
+        }
+    }
+
+    fn topic(&mut self, entry: &Entry, all: &mut Placed<TopicName, Topic>) {
+        let fields = self.fields(entry, &["partitions", "replication_factor", "configs"]);
+        let configs = match fields.get("configs") {
+            Some(it) if matches!(&*it.node.value, Value::Text(text) if text == UNMANAGED) => None,
+            listed => {
+                let mut configs = Placed::new();
+                listed.into_iter().for_each(|entry| self.configs(entry, &mut configs));
+                Some(configs)
+            }
+        };
+        let topic = Topic {
+            partitions: self.number(fields.get("partitions")),
+            replication_factor: self.number(fields.get("replication_factor")),
+            configs,
+        };
+        let name = match TopicName::new(&entry.key) {
+            Ok(name) if name.is_internal() => Err(format!("the brokers manage {name}")),
+            name => name.map_err(|error| error.to_string()),
+        };
+        if let Some(name) = self.ok(name.map_err(|text| entry.place.problem(text))) {
+            self.once(all, name, topic, entry);
+        }
+    }
+
+    fn number<N: TryFrom<u32>>(&mut self, entry: Option<&&Entry>) -> Option<(N, Place)> {
+        let parse = |text: &str| match text.trim().parse::<u32>() {
+            Ok(number @ 1..) => N::try_from(number).map_err(|_| "it is too large".to_owned()),
+            _ => Err("write a whole number from 1 on".to_owned()),
+        };
+        Some((self.value(entry?, parse)?, entry?.place.clone()))
+    }
+
+    fn acls(&mut self, item: &Entry) -> Option<Vec<Acl>> {
+        let known = ["allow", "deny", "operations", "resource", "pattern", "host"];
+        let before = self.problems.len();
+        let fields = self.fields(item, &known);
+        let permission = match (fields.get("allow"), fields.get("deny")) {
+            (Some(who), None) => Some((Permission::Allow, who)),
+            (None, Some(who)) => Some((Permission::Deny, who)),
+            _ => None,
+        };
+        let (Some((permission, who)), Some(operations), Some(resource)) =
+            (permission, fields.get("operations"), fields.get("resource"))
+        else {
+            // A misspelt key is reported already.
+            if self.problems.len() == before {
+                let text = "an ACL needs either allow or deny, and operations and resource";
+                self.problems.push(item.place.problem(text));
+            }
+            return None;
+        };
+        let principal = self.value(who, principal);
+        let operations: Option<Vec<_>> =
+            self.value(operations, |text| text.split(',').map(|it| operation(it.trim())).collect());
+        let on = self.value(resource, target);
+        let host = fields.get("host").map(|it| self.value(it, |text| Ok(text.to_owned())));
+        let pattern =
+            |text: &str| PatternType::parse(text).ok_or("write literal or prefixed".into());
+        let pattern = fields.get("pattern").and_then(|it| self.value(it, pattern));
+        let (principal, mut on) = (principal?, on?);
+        if let Some(pattern) = pattern {
+            if (on.pattern, pattern) == (PatternType::Prefixed, PatternType::Literal) {
+                on.name.push('*');
+            }
+            on.pattern = pattern;
+        }
+        let host = host.unwrap_or_else(|| Some(WILDCARD.to_owned()))?;
+        let acl = |operation| Acl {
+            resource: on.resource,
+            pattern: on.pattern,
+            name: on.name.as_str().into(),
+            principal: principal.clone(),
+            host: host.as_str().into(),
+            operation,
+            permission,
+        };
+        Some(operations?.into_iter().map(acl).collect())
+    }
+
+    fn quota(&mut self, item: &Entry, all: &mut BTreeMap<QuotaEntity, Placed<String, f64>>) {
+        const PARTS: [&str; 3] = ["user", "client_id", "ip"];
+        let before = self.problems.len();
+        let fields = self.fields(item, &[&PARTS[..], &QuotaKey::ALL.map(QuotaKey::name)].concat());
+        let mut parts: Vec<(ByteString, Option<ByteString>)> = Vec::new();
+        for entry in PARTS.iter().filter_map(|part| fields.get(part)) {
+            let name = self.value(entry, |text| Ok((text != DEFAULT).then(|| text.into())));
+            parts.extend(name.map(|name| (entry.key.replace('_', "-").into(), name)));
+        }
+        // Without a misspelt part, the entity would be another one.
+        if self.problems.len() > before {
+            return;
+        }
+        let entity = QuotaEntity::parse(parts.iter().map(|(kind, name)| (kind, name.as_ref())));
+        let entity = entity.map_err(|error| item.place.problem(error.to_string()));
+        let Some(entity) = self.ok(entity) else { return };
+        if fields.len() == parts.len() {
+            self.problems.push(item.place.problem(format!("the entry for {entity} sets no quota")));
+        }
+        for key in QuotaKey::ALL {
+            let Some(entry) = fields.get(key.name()) else { continue };
+            if let Some(value) = self.value(entry, |text| quota_value(key, &entity, text)) {
+                self.once(all.entry(entity.clone()).or_default(), entry.key.clone(), value, entry);
+            }
+        }
+    }
+}
+
+fn quota_value(key: QuotaKey, entity: &QuotaEntity, text: &str) -> Result<f64, String> {
+    if !key.applies_to(entity) {
+        return Err(format!("there is no such quota for {entity}"));
+    }
+    let is_bytes = matches!(key, QuotaKey::ProducerByteRate | QuotaKey::ConsumerByteRate);
+    let value = match text.trim().parse() {
+        Ok(number) => number,
+        Err(_) if is_bytes => values::size(text.trim())? as f64,
+        Err(_) => return Err("write a number".to_owned()),
+    };
+    key.check(value).map(|()| value)
+}
+
+/// `7d` for a key that ends in `.ms`, and `1GiB` for `.bytes`, as a number. The brokers judge all
+/// other values.
+fn without_unit(key: &str, text: &str) -> String {
+    let text = text.trim();
+    let number = match key.rsplit('.').next() {
+        Some("ms") => values::duration(text).ok().map(|time| time.as_millis().to_string()),
+        Some("bytes") if text.ends_with('B') => values::size(text).ok().map(|it| it.to_string()),
+        _ => None,
+    };
+    number.unwrap_or_else(|| text.to_owned())
+}

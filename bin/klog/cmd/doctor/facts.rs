@@ -1,0 +1,294 @@
+//! Gathers all that the checks need. Nothing here fails: a fact that is missing leaves a gap.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use klog::auth::Acl;
+use klog::base::{Millis, with_causes};
+use klog::client::{
+    Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
+    OffsetSpec, OpenTransaction, Reassignment,
+};
+use tokio::time::Instant;
+
+use crate::cluster::Partition;
+use crate::survey::nodes::{self, NodeRow};
+use crate::survey::offsets::{self, Edge, Group, Readings};
+use crate::survey::probe::{Probe, probe};
+use crate::survey::settings::{self, Configs, is_denied};
+use crate::survey::{Controllers, Survey, address};
+use crate::values;
+
+/// Kafka's default of `transaction.max.timeout.ms`.
+const LONGEST_TRANSACTION_MS: i64 = 900_000;
+/// The share of `retention.ms` after which an unread record is about to be deleted, in percent.
+pub const EXPIRING_PERCENT: i64 = 90;
+
+pub struct Facts {
+    pub config: ClientConfig,
+    pub now: Millis,
+    pub bootstrap: Vec<Probe>,
+    /// The advertised address of each unfenced broker.
+    pub advertised: Vec<(i32, Probe)>,
+    /// `None` if the connections allow no further look.
+    pub cluster: Option<Cluster>,
+    pub gaps: Gaps,
+}
+
+/// The subjects that could not be checked.
+pub type Gaps = BTreeMap<&'static str, Obstacle>;
+
+pub enum Obstacle {
+    /// In the words of `klog acls`.
+    Right {
+        operation: &'static str,
+        resource: &'static str,
+    },
+    Failure(String),
+}
+
+const DESCRIBE_CLUSTER: Obstacle = Obstacle::Right { operation: "describe", resource: "cluster" };
+
+impl Obstacle {
+    /// `self` is the right that the failed request needs.
+    fn or_failure(self, error: &ClientError) -> Obstacle {
+        if is_denied(error) { self } else { Obstacle::Failure(with_causes(error)) }
+    }
+}
+
+pub struct Cluster {
+    pub survey: Survey,
+    pub nodes: Vec<NodeRow>,
+    pub configs: Configs,
+    pub acls: Vec<Acl>,
+    /// The users with a SCRAM password; `None` if they are unknown.
+    pub users: Option<BTreeSet<String>>,
+    pub groups: Vec<Group>,
+    pub starts: Readings,
+    pub ends: Readings,
+    /// For partitions with unread records: the offset before which retention will delete soon.
+    pub expiring: BTreeMap<Partition, i64>,
+    pub hanging: Vec<OpenTransaction>,
+    /// Running brokers that should copy replicas, but received no byte while klog watched.
+    pub idle_targets: BTreeSet<i32>,
+    pub watched: Duration,
+}
+
+impl Facts {
+    pub async fn gather(config: ClientConfig) -> Facts {
+        let bootstrap = probe(&config, &config.bootstrap).await;
+        let first = bootstrap.iter().find_map(|probe| probe.cluster.as_ref().ok());
+        let brokers = first.map_or(&[][..], |cluster| &cluster.brokers);
+        let addresses = Vec::from_iter(brokers.iter().map(|it| address(&it.host, it.port)));
+        let advertised = probe(&config, &addresses).await;
+        let advertised = Vec::from_iter(brokers.iter().map(|it| it.id).zip(advertised));
+
+        let (mut gaps, mut cluster) = (Gaps::new(), None);
+        if let Some(first) = first {
+            match Cluster::gather(&config, &first.cluster_id, &advertised, &mut gaps).await {
+                Ok(found) => cluster = Some(found),
+                Err(error) => {
+                    let obstacle = Obstacle::Failure(with_causes(&*error));
+                    gaps.insert("nodes, topics, groups and ACLs", obstacle);
+                }
+            }
+        }
+        Facts { config, now: values::now(), bootstrap, advertised, cluster, gaps }
+    }
+}
+
+impl Cluster {
+    async fn gather(
+        config: &ClientConfig,
+        id: &str,
+        advertised: &[(i32, Probe)],
+        gaps: &mut Gaps,
+    ) -> anyhow::Result<Cluster> {
+        let answering = advertised.iter().filter(|(_, probe)| probe.cluster.is_ok());
+        let answering = Vec::from_iter(answering.map(|(_, probe)| probe));
+        anyhow::ensure!(!answering.is_empty(), "no advertised address works");
+        // A client asks any broker, and would mix the answers of both clusters.
+        let is_one = answering.iter().all(|probe| probe.cluster_id() == Some(id));
+        anyhow::ensure!(is_one, "an advertised address leads to another cluster");
+        let bootstrap = answering.iter().map(|probe| probe.address.clone()).collect();
+        // The probes have shown which brokers are down; waiting for them again finds nothing.
+        let reconnect_backoff_max = config.reconnect_backoff;
+        let config = ClientConfig { bootstrap, reconnect_backoff_max, ..config.clone() };
+        let within = config.api_timeout;
+        let (client, patient) =
+            tokio::try_join!(Client::connect(config.clone()), Client::connect(config))?;
+        let survey = Survey::make(&client, &patient, within).await?;
+        let admin = &Admin::new(&client);
+
+        let brokers = survey.answering().map(|(id, _)| ConfigResource::Broker(Some(id)));
+        let topics = survey.topics.iter().map(|it| ConfigResource::Topic(it.name.to_string()));
+        // The starts come first. A group that keeps up has passed them by the time it is asked.
+        let starts = offsets::offsets(admin, &survey, Edge::Start).await;
+        let (configs, acls, (groups, unlisted), ends, sees_all) = tokio::join!(
+            settings::configs(admin, brokers.chain(topics)),
+            settings::acls(admin),
+            offsets::groups(admin, &survey),
+            offsets::offsets(admin, &survey, Edge::End),
+            admin.sees_all_topics(),
+        );
+        note_hidden(&survey, &configs, gaps);
+        if let Ok(false) = sees_all {
+            let right = Obstacle::Right { operation: "describe", resource: "topic:*" };
+            gaps.insert("all topics", right);
+        }
+        if let Some(id) = unlisted.first() {
+            gaps.insert("all groups", Obstacle::Failure(format!("node {id} did not list its own")));
+        }
+        let acls = acls.inspect_err(|e| drop(gaps.insert("ACLs", DESCRIBE_CLUSTER.or_failure(e))));
+        let acls = acls.ok().flatten().unwrap_or_default();
+        // Both need the same right, and Apache Kafka does not answer a user who lacks it.
+        let users = if acls.is_empty() { None } else { admin.list_users().await.ok() };
+        let mut cluster = Cluster {
+            nodes: nodes::nodes(&survey),
+            survey,
+            configs,
+            acls,
+            users: users.map(|users| users.into_iter().map(|user| user.name).collect()),
+            groups,
+            starts,
+            ends,
+            expiring: BTreeMap::new(),
+            hanging: Vec::new(),
+            idle_targets: BTreeSet::new(),
+            watched: within,
+        };
+        let (expiring, hanging, idle_targets) = tokio::join!(
+            cluster.find_expiring(admin),
+            cluster.find_hanging(admin),
+            cluster.find_idle_targets(admin),
+        );
+        match expiring {
+            Ok(expiring) => cluster.expiring = expiring,
+            Err(error) => {
+                gaps.insert("the age of unread records", Obstacle::Failure(with_causes(&error)));
+            }
+        }
+        match hanging {
+            Ok(hanging) => cluster.hanging = hanging,
+            Err(error) => {
+                let right = Obstacle::Right { operation: "read", resource: "topic:*" };
+                gaps.insert("transactions", right.or_failure(&error));
+            }
+        }
+        cluster.idle_targets = idle_targets;
+        Ok(cluster)
+    }
+
+    /// The configs of the brokers that show them.
+    pub fn broker_configs(&self) -> impl Iterator<Item = (i32, &[ConfigEntry])> {
+        self.survey.answering().filter_map(|(id, _)| {
+            let configs = self.configs.get(&ConfigResource::Broker(Some(id)))?;
+            Some((id, configs.as_deref().ok()?))
+        })
+    }
+
+    pub fn topic_config(&self, topic: &str, key: &str) -> Option<&str> {
+        let configs = self.configs.get(&ConfigResource::Topic(topic.to_owned()))?;
+        settings::value(configs.as_ref().ok()?, key)
+    }
+
+    /// Whether retention applies to a topic. Without its configs: the default.
+    pub fn has_retention(&self, topic: &str) -> bool {
+        self.topic_config(topic, "cleanup.policy").is_none_or(|policy| policy.contains("delete"))
+    }
+
+    async fn find_expiring(&self, admin: &Admin) -> Result<BTreeMap<Partition, i64>, ClientError> {
+        let (now, mut wanted) = (values::now().0, BTreeMap::new());
+        for (topic, offsets) in self.groups.iter().flat_map(|group| &group.committed) {
+            let retention = self.topic_config(topic, "retention.ms").and_then(|it| it.parse().ok());
+            let retention = retention.filter(|ms: &i64| *ms > 0 && self.has_retention(topic));
+            let Some(retention) = retention else { continue };
+            let old = Millis(now.saturating_sub(retention / 100 * EXPIRING_PERCENT));
+            let ends = self.ends.of(topic);
+            let unread = offsets.iter().filter(|(at, offset)| ends.value(*at) > Some(*offset));
+            wanted.extend(unread.map(|(at, _)| ((topic.clone(), *at), OffsetSpec::At(old))));
+        }
+        let wanted = Vec::from_iter(wanted.into_iter().map(|((topic, at), old)| (topic, at, old)));
+        let listed = admin.list_offsets(&wanted, Isolation::ReadUncommitted).await?;
+        let found = listed.into_iter().filter_map(|((topic, partition), first_young)| {
+            let offset = first_young.ok()?.offset.or(self.ends.of(&topic).value(partition))?;
+            Some(((topic, partition), offset))
+        });
+        Ok(found.collect())
+    }
+
+    async fn find_hanging(&self, admin: &Admin) -> Result<Vec<OpenTransaction>, ClientError> {
+        let limits = self.broker_configs().filter_map(|(_, configs)| {
+            settings::value(configs, "transaction.max.timeout.ms")?.parse::<i64>().ok()
+        });
+        let longest = limits.max().unwrap_or(LONGEST_TRANSACTION_MS);
+        let idle_since = Millis(values::now().0.saturating_sub(longest));
+        let mut open = Vec::new();
+        for (leader, topics) in offsets::by_leader(&self.survey) {
+            // A partition without an end offset is changing its leader, and would fail the request.
+            let partitions = topics.iter().flat_map(|(topic, numbers)| {
+                let ends = self.ends.of(topic);
+                let served = numbers.iter().filter(move |at| ends.get(**at).is_some());
+                served.map(|at| (topic.clone(), *at))
+            });
+            let partitions = Vec::from_iter(partitions);
+            open.extend(admin.open_transactions(&partitions, Some(leader), idle_since).await?);
+        }
+        match open.is_empty() {
+            true => Ok(open),
+            false => admin.hanging_transactions(open).await,
+        }
+    }
+
+    /// Judges brokers, not partitions: under a throttle, some partitions wait while others copy.
+    async fn find_idle_targets(&self, admin: &Admin) -> BTreeSet<i32> {
+        let moving = &self.survey.moving;
+        let mut idle = BTreeMap::new();
+        for (id, told) in self.survey.answering() {
+            if let Some(dirs) = &told.dirs
+                && moving.iter().any(|one| one.adding.contains(&id))
+            {
+                idle.insert(id, copied_bytes(moving, id, dirs));
+            }
+        }
+        let begun = Instant::now();
+        while !idle.is_empty() && begun.elapsed() < self.watched {
+            tokio::time::sleep(Duration::from_millis(250)).await;
+            let still = admin.list_reassignments().await.unwrap_or_default();
+            for (id, before) in idle.clone() {
+                let dirs = admin.describe_log_dirs_of(id).await;
+                let is_same = dirs.is_ok_and(|dirs| copied_bytes(moving, id, &dirs) == before);
+                if !is_same || still.iter().all(|one| !one.adding.contains(&id)) {
+                    idle.remove(&id);
+                }
+            }
+        }
+        idle.into_keys().collect()
+    }
+}
+
+/// The size of the replicas that moves add to a broker.
+fn copied_bytes(moving: &[Reassignment], broker: i32, dirs: &[LogDir]) -> i64 {
+    let added = moving.iter().filter(|one| one.adding.contains(&broker));
+    let added = BTreeSet::from_iter(added.map(|one| (one.topic.as_str(), one.partition)));
+    let replicas = dirs.iter().flat_map(|dir| &dir.partitions);
+    let copies = replicas.filter(|it| added.contains(&(it.topic.as_str(), it.partition)));
+    copies.map(|it| it.size_bytes).fold(0, i64::saturating_add)
+}
+
+/// Notes the parts of the survey and the configs that the cluster did not show.
+fn note_hidden(survey: &Survey, configs: &Configs, gaps: &mut Gaps) {
+    let hides_disks = survey.answering().any(|(_, told)| told.dirs.is_none());
+    if hides_disks || matches!(survey.controllers, Controllers::Hidden) {
+        gaps.insert("controllers, disks, moves and all groups", DESCRIBE_CLUSTER);
+    }
+    for (resource, configs) in configs {
+        let Err(error) = configs else { continue };
+        let (subject, resource) = match resource {
+            ConfigResource::Topic(_) => ("the configs of all topics", "topic:*"),
+            _ => ("the configs of all nodes", "cluster"),
+        };
+        let right = Obstacle::Right { operation: "describe-configs", resource };
+        gaps.entry(subject).or_insert_with(|| right.or_failure(error));
+    }
+}

@@ -1,0 +1,144 @@
+//! `klog top`
+//!
+//! [`figures`] turns samples of the cluster into [`rows`] with rates. [`view`] follows the keys and
+//! picks a [`sheet`], [`draw`] paints it, and [`live`] owns the terminal.
+
+mod details;
+mod draw;
+mod figures;
+mod live;
+mod rows;
+mod sheet;
+mod view;
+
+use std::io::IsTerminal as _;
+use std::time::Duration;
+
+use klog::client::{Client, ClientConfig, Role};
+
+use self::figures::{Figures, Sampler};
+use self::sheet::Listed;
+use crate::admin_args::{self, Common};
+use crate::connect::{self, Properties};
+use crate::exit::Ended;
+use crate::logging::{self, LogArgs, wants_progress};
+use crate::output::{ListFormat, Row, Rows, note};
+use crate::signals::Signals;
+use crate::survey::with_spinner;
+use crate::values;
+
+/// A node that takes longer is shown as unreachable, unless --timeout allows more.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// Watch topics, groups and nodes live: rates, lag, leaders and replicas
+#[derive(clap::Args, Debug)]
+#[command(after_long_help = "Keys:
+  1 2 3, Tab  topics, groups, nodes
+  Enter       open the partitions of a topic or group; Esc goes back
+  t           tail the records of a topic or partition
+  s, r        sort by the next column; reverse the order
+  /           filter by a part of the name
+  q           quit
+
+Without a terminal, or with --format json or plain, klog prints once.
+
+Examples:
+  klog top
+  klog top groups --interval 5s
+  klog top topics --once --format json")]
+pub struct Args {
+    /// The first list
+    #[arg(value_enum, default_value = "topics")]
+    list: List,
+    /// Measure for one interval, print the list, and exit
+    #[arg(long)]
+    once: bool,
+    /// Time between two samples
+    #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = interval)]
+    interval: Duration,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(clap::ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
+pub enum List {
+    /// Records and bytes per second, size, replicas
+    Topics,
+    /// Lag, and the time until it is gone
+    Groups,
+    /// State, leaders, traffic and disks
+    Nodes,
+}
+
+fn interval(text: &str) -> Result<Duration, String> {
+    let allowed = Duration::from_millis(100)..=Duration::from_secs(86_400);
+    let interval = Some(values::duration(text)?).filter(|it| allowed.contains(it));
+    interval.ok_or_else(|| "it must be from 100ms to 1d".to_owned())
+}
+
+pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+    let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
+    let shows_progress = wants_progress(log);
+    if args.once || args.common.format != ListFormat::Table || !has_terminal || is_dumb {
+        return admin_args::run(log, once(&args, shows_progress));
+    }
+    // Log lines would tear the screen. It shows the errors itself.
+    if !std::io::stderr().is_terminal() {
+        logging::start(log);
+    }
+    klog::client::runtime()?.block_on(async {
+        let mut signals = Signals::install_for_command()?;
+        let watching = async {
+            let sampler = with_spinner(shows_progress, "connecting", sampler(&args)).await?;
+            live::run(sampler, args.list, args.interval).await
+        };
+        tokio::select! {
+            done = watching => done,
+            kind = signals.wait() => Err(Ended::Signal(kind).into()),
+        }
+    })
+}
+
+async fn sampler(args: &Args) -> anyhow::Result<Sampler> {
+    let client = &args.common.client;
+    let within = client.timeout.unwrap_or(PATIENCE);
+    let properties = Properties::gather(client, Role::Admin)?;
+    let (config, ()) = properties.configs(Role::Admin, within, |_| Ok(()))?;
+    // Each sample tries a dead broker again, and would wait for the backoff first.
+    let config = ClientConfig { reconnect_backoff_max: config.reconnect_backoff, ..config };
+    let client = connect::connect(config.clone(), None).await?;
+    let patient = Client::connect(config).await.map_err(connect::explain)?;
+    Ok(Sampler { client, patient, within, lacks_right: false.into() })
+}
+
+async fn once(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
+    let sampler = sampler(args).await?;
+    let measuring = async {
+        let next = tokio::time::sleep(args.interval);
+        let first = Figures::new(sampler.sample().await?, None);
+        next.await;
+        anyhow::Ok(Figures::new(sampler.sample().await?, Some(&first)))
+    };
+    let figures = with_spinner(shows_progress, "measuring", measuring).await?;
+    let format = args.common.format;
+    match args.list {
+        List::Topics => print(&figures.topics, format, "no topics: `klog topics create` adds one"),
+        List::Groups => print(&figures.groups, format, "no groups: `klog consume -g` starts one"),
+        List::Nodes => print(&figures.nodes, format, "no nodes"),
+    }?;
+    figures.problem.iter().chain(&figures.remark).for_each(note);
+    Ok(())
+}
+
+fn print<R: Listed + Row + Clone>(
+    rows: &[R],
+    format: ListFormat,
+    empty: &str,
+) -> anyhow::Result<()> {
+    let mut out = Rows::new(format);
+    for at in sheet::order(rows, R::ORDER, "") {
+        out.push(rows[at].clone())?;
+    }
+    out.finish_or(|| empty.to_owned())
+}

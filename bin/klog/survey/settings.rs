@@ -1,0 +1,82 @@
+//! Reads configs and ACLs. A missing right spoils one result, not the others.
+
+use std::collections::BTreeMap;
+
+use klog::auth::{Acl, AclFilter};
+use klog::base::ErrorCode;
+use klog::client::{Admin, ClientError, ConfigEntry, ConfigResource};
+
+use super::at_once;
+
+/// Each resource needs a request. So many at a time hide the distance to the cluster.
+const AT_ONCE: usize = 32;
+
+pub type Configs = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, ClientError>>;
+
+/// All configs of these resources.
+pub async fn configs(admin: &Admin, resources: impl Iterator<Item = ConfigResource>) -> Configs {
+    let mut found = Configs::new();
+    for some in Vec::from_iter(resources).chunks(AT_ONCE) {
+        let asked = some.iter().cloned().map(|resource| {
+            let admin = admin.clone();
+            async move {
+                let described =
+                    admin.describe_configs(std::slice::from_ref(&resource), false).await;
+                described.unwrap_or_else(|error| vec![(resource, Err(error))])
+            }
+        });
+        found.extend(at_once(asked).await.into_iter().flatten());
+    }
+    found
+}
+
+/// The value that applies, wherever it is set.
+pub fn value<'a>(configs: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
+    configs.iter().find(|config| config.name == key)?.value.as_deref()
+}
+
+/// All ACLs; `None` if the cluster has no authorizer.
+///
+/// # Errors
+/// If no broker answers, or the broker refuses.
+pub async fn acls(admin: &Admin) -> Result<Option<Vec<Acl>>, ClientError> {
+    match admin.list_acls(&AclFilter::default()).await {
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(None),
+        listed => listed.map(Some),
+    }
+}
+
+/// Whether the error is a missing right.
+pub fn is_denied(error: &ClientError) -> bool {
+    matches!(
+        error.code(),
+        Some(
+            ErrorCode::ClusterAuthorizationFailed
+                | ErrorCode::TopicAuthorizationFailed
+                | ErrorCode::GroupAuthorizationFailed
+                | ErrorCode::TransactionalIdAuthorizationFailed
+        )
+    )
+}
+
+/// Whether a config must stay out of files. Brokers hide the secrets that they know of; the name
+/// and a password in a URL give away others.
+pub fn is_secret(key: &str, value: &str) -> bool {
+    const ENDINGS: [&str; 6] = ["password", "secret", ".key", "jaas.config", ".token", "user.info"];
+    let authority = value.split_once("://").and_then(|(_, rest)| rest.split('/').next());
+    ENDINGS.iter().any(|ending| key.ends_with(ending))
+        || authority.is_some_and(|authority| authority.contains('@'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_show_in_names_and_urls() {
+        assert!(is_secret("listener.name.a.ssl.key.password", "x"));
+        assert!(is_secret("plugin.url", "https://alice:pw@example.org/keys"));
+        assert!(!is_secret("plugin.url", "https://example.org/@keys"));
+        assert!(!is_secret("ssl.keystore.location", "/etc/klog/node.p12"));
+    }
+}
