@@ -13,6 +13,7 @@ use crate::cmd::{
     acls, cluster, completions, consume, dump_segment, groups, help, man, perf_test, produce,
     quotas, serve, simulate, tokens, topics, transactions, users,
 };
+use crate::cmd::{init, mirror, profiles};
 use crate::exit::{self, Hint as _, Kind, usage};
 use crate::logging::{self, Color, LogArgs, set_color};
 use crate::output::message;
@@ -59,6 +60,9 @@ enum Command {
     Users(users::Args),
     Tokens(tokens::Args),
     Quotas(quotas::Args),
+    Mirror(mirror::Args),
+    Init(init::Args),
+    Profiles(profiles::Args),
     DumpSegment(dump_segment::Args),
     PerfTest(perf_test::Args),
     Simulate(simulate::Args),
@@ -97,6 +101,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Tokens(args) => tokens::run(args, &cli.log),
         Command::Users(args) => users::run(args, &cli.log),
         Command::Quotas(args) => quotas::run(args, &cli.log),
+        Command::Mirror(args) => mirror::run(args, &cli.log),
+        Command::Init(args) => init::run(&args),
+        Command::Profiles(args) => profiles::run(args, &cli.log),
         Command::DumpSegment(args) => dump_segment::run(args, &cli.log),
         Command::PerfTest(args) => perf_test::run(args, &cli.log),
         Command::Simulate(args) => simulate::run(args, &cli.log),

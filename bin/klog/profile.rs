@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::exit::{Hint as _, usage};
 
 /// The folder of the profiles, below `XDG_CONFIG_HOME`, or else `~/.config`.
-fn folder() -> Option<PathBuf> {
+pub fn folder() -> Option<PathBuf> {
     let of = |name: &str| std::env::var_os(name).map(PathBuf::from);
     // The specification of XDG ignores relative paths.
     let config = of("XDG_CONFIG_HOME").filter(|path| path.is_absolute());
@@ -35,7 +35,8 @@ pub fn file(name: &str) -> anyhow::Result<PathBuf> {
     Err(usage(format!("there is no profile {name}"))).hint(known)
 }
 
-fn names(folder: &Path) -> Vec<String> {
+/// The names of the profiles in a folder, sorted.
+pub fn names(folder: &Path) -> Vec<String> {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let name = |file: std::fs::DirEntry| {
         let name = file.file_name().to_string_lossy().into_owned();

@@ -26,6 +26,7 @@
 mod admin;
 mod cluster;
 mod config;
+mod connections;
 mod consumer;
 mod coordinator;
 mod deprecated;

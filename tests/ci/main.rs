@@ -11,6 +11,7 @@ mod cost;
 mod fuzz;
 mod groups;
 mod memory;
+mod mirror;
 mod operators;
 mod pages;
 mod parity;

@@ -18,6 +18,7 @@ pub mod listening;
 #[cfg(feature = "ci")]
 pub mod loads;
 pub mod local_cluster;
+pub mod mirror;
 pub mod offsets;
 #[cfg(feature = "ci")]
 pub mod operators;

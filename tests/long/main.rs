@@ -3,6 +3,7 @@
 
 mod failover;
 mod matrix;
+mod mirror;
 mod mixed;
 mod noisy_neighbours;
 mod operators;

@@ -5,7 +5,7 @@ mod cluster;
 mod environment;
 mod hints;
 mod neighbours;
-mod peers;
+pub mod peers;
 mod ready;
 mod settings;
 mod takeover;

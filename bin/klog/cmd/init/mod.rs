@@ -1,0 +1,245 @@
+//! `klog init`: writes the certificates, the configuration and the first login of a new cluster.
+
+mod authority;
+mod texts;
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow};
+use klog::base::quoted;
+use serde::Serialize;
+
+use self::authority::Authority;
+use self::texts::{Layout, Node};
+use super::serve::peers;
+use crate::admin_args::Change;
+use crate::exit::{Hint as _, usage};
+use crate::output::{ListFormat, Row, Rows, note};
+use crate::{profile, values};
+
+/// Write the files of a secured cluster
+///
+/// Writes a CA, a folder for each node with its certificate and its klog.yaml, and a profile with
+/// the password of the first administrator. Clients log in over TLS and need ACLs; nodes show each
+/// other their certificates. klog overwrites no file, except for certificates with --renew.
+#[derive(clap::Args, Debug)]
+#[command(after_long_help = "Examples:
+  klog init --peers node1,node2,node3 --to prod
+  klog init --peers localhost:9092,localhost:9093,localhost:9094 --to lab
+  klog init --peers node1,node2,node3 --to prod --renew")]
+pub struct Args {
+    /// The nodes, by the names that clients and other nodes use
+    ///
+    /// The default port is 9092. The controllers listen on the port that is 1000 higher, and the
+    /// brokers replicate on the one that is 2000 higher.
+    #[arg(
+        long,
+        required = true,
+        value_name = "HOST[:PORT],…",
+        value_delimiter = ',',
+        value_parser = |text: &str| peers::peer(text.trim())
+    )]
+    peers: Vec<String>,
+
+    /// A new or empty folder for the files
+    #[arg(long, value_name = "DIR")]
+    to: PathBuf,
+
+    /// Name of the administrator's profile [default: the name of the folder]
+    #[arg(long, value_name = "NAME", value_parser = values::file_stem, conflicts_with = "renew")]
+    name: Option<String>,
+
+    /// Only replace the certificates of the nodes, with the CA in the folder
+    #[arg(long)]
+    renew: bool,
+
+    #[command(flatten)]
+    change: Change,
+
+    /// How to print the list of files
+    #[arg(long, value_enum, default_value = "table", display_order = 700)]
+    format: ListFormat,
+}
+
+#[derive(Serialize)]
+struct NewFile {
+    file: PathBuf,
+    content: String,
+    /// Only for its owner.
+    secret: bool,
+    dry_run: bool,
+    #[serde(skip)]
+    text: String,
+}
+
+impl Row for NewFile {
+    const HEADER: &'static [&'static str] = &["file", "content", "secret"];
+    const TEXT: &'static [&'static str] = &["content"];
+
+    fn cells(&self) -> Vec<String> {
+        let secret = if self.secret { "yes" } else { "no" };
+        vec![self.file.display().to_string(), self.content.clone(), secret.to_owned()]
+    }
+}
+
+fn public(file: PathBuf, content: impl Into<String>, text: String) -> NewFile {
+    NewFile { file, content: content.into(), secret: false, dry_run: false, text }
+}
+
+fn secret(file: PathBuf, content: impl Into<String>, text: String) -> NewFile {
+    NewFile { secret: true, ..public(file, content, text) }
+}
+
+pub fn run(args: &Args) -> anyhow::Result<()> {
+    let nodes = texts::nodes(&args.peers)?;
+    let (files, next_steps) =
+        if args.renew { renewal(args, &nodes)? } else { cluster(args, &nodes)? };
+    let dry_run = args.change.dry_run;
+    if !dry_run {
+        write_all(&files, args.renew)?;
+    }
+    let mut rows = Rows::new(args.format);
+    files.into_iter().try_for_each(|file| rows.push(NewFile { dry_run, ..file }))?;
+    rows.finish()?;
+    match dry_run {
+        true => note("nothing was written"),
+        false => next_steps.iter().for_each(note),
+    }
+    Ok(())
+}
+
+/// The files of a new cluster, and the lines that say how to start it.
+fn cluster(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<String>)> {
+    require_empty(&args.to)?;
+    let absolute = std::path::absolute(&args.to).context("cannot find the current folder")?;
+    let (name, profile_file) = new_profile(args, &absolute)?;
+    let (layout, authority) = (Layout::of(nodes, &absolute)?, Authority::generate()?);
+    let (ca, password) = (authority.certificate()?, texts::password()?);
+    let mut files = vec![
+        public(args.to.join("ca.pem"), "the CA, for all clients", ca.clone()),
+        secret(args.to.join("ca.key"), "the CA's key, for renewals", authority.key()),
+    ];
+    for node in nodes {
+        let (folder, config) =
+            (args.to.join(node.folder()), texts::config(node, nodes, &layout, &password));
+        files.push(secret(
+            folder.join("klog.yaml"),
+            format!("settings of {}", node.address(0)),
+            config,
+        ));
+        files.push(certificate(args, node, &authority)?);
+        files.push(public(folder.join("ca.pem"), "the CA", ca.clone()));
+    }
+    let login = texts::profile(nodes, &ca, &password);
+    files.push(secret(args.to.join("admin.properties"), "the login of admin", login.clone()));
+    files.push(secret(profile_file, "the same, as a profile", login));
+
+    let mut steps = Vec::new();
+    if layout == Layout::Machines {
+        steps.push("\ncopy the files of each node to /etc/klog on its machine:".to_owned());
+        let line =
+            |node: &Node| format!("  {}/* to {}", quoted(args.to.join(node.folder())), node.host);
+        steps.extend(nodes.iter().map(line));
+        steps.push("start each node:\n  klog serve --config /etc/klog/klog.yaml".to_owned());
+    } else {
+        steps.push("\nstart the nodes:".to_owned());
+        let config = |node: &Node| quoted(args.to.join(node.folder()).join("klog.yaml"));
+        steps.extend(nodes.iter().map(|node| format!("  klog serve --config {}", config(node))));
+    }
+    steps.push(format!("then look at the cluster:\n  klog cluster --profile {}", quoted(name)));
+    let lines = steps.iter().flat_map(|step| step.split('\n')).map(str::to_owned).collect();
+    Ok((files, lines))
+}
+
+fn certificate(args: &Args, node: &Node, authority: &Authority) -> anyhow::Result<NewFile> {
+    let (text, until) = authority.issue(&node.host)?;
+    let file = args.to.join(node.folder()).join("node.pem");
+    Ok(secret(file, format!("key and certificate, until {until}"), text))
+}
+
+fn renewal(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<String>)> {
+    let read = |path: PathBuf| {
+        let text = fs::read(&path).with_context(|| format!("cannot read {}", path.display()));
+        let text = text.hint("--renew needs the folder that `klog init` has written")?;
+        let text = klog::base::decode_text(&text).map(|text| text.into_owned());
+        text.with_context(|| format!("cannot read {}", path.display()))
+    };
+    let authority = Authority::load(&read(args.to.join("ca.key"))?, &read(args.to.join("ca.pem"))?)
+        .with_context(|| format!("cannot use the CA in {}", args.to.display()))?;
+    let mut files = Vec::new();
+    for node in nodes {
+        let old = args.to.join(node.folder()).join("node.pem");
+        if !authority::is_for(&read(old.clone())?, &node.host) {
+            return Err(anyhow!("{} is not the certificate of {}", old.display(), node.host))
+                .hint("name the peers as at the first time, in the same order");
+        }
+        files.push(certificate(args, node, &authority)?);
+    }
+    let step = "replace node.pem on each machine; a running node uses it within 10 s";
+    Ok((files, vec![step.to_owned()]))
+}
+
+fn require_empty(folder: &Path) -> anyhow::Result<()> {
+    match fs::read_dir(folder).map(|mut entries| entries.next().is_none()) {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(anyhow!("{} is not empty", folder.display()))
+            .hint("name a new folder; --renew replaces the certificates of an existing cluster"),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error).with_context(|| format!("cannot read {}", folder.display())),
+    }
+}
+
+/// The name and the file of a profile that does not exist yet.
+fn new_profile(args: &Args, folder: &Path) -> anyhow::Result<(String, PathBuf)> {
+    let of_folder = || values::file_stem(folder.file_name()?.to_str()?).ok();
+    let name = args.name.clone().or_else(of_folder);
+    let name = name.ok_or_else(|| usage("the name of the folder is no name for a profile"));
+    let name = name.hint("--name NAME sets one")?;
+    let profiles = profile::folder();
+    let profiles =
+        profiles.ok_or_else(|| usage("a profile needs the variable HOME or XDG_CONFIG_HOME"))?;
+    let file = profiles.join(format!("{name}.properties"));
+    match file.symlink_metadata() {
+        Ok(_) => Err(anyhow!("profile {name} exists already, in {}", file.display()))
+            .hint("--name NAME gives the new profile another name"),
+        Err(_) => Ok((name, file)),
+    }
+}
+
+/// Writes all new files or none, so that the command can be repeated after a failure.
+fn write_all(files: &[NewFile], replaces: bool) -> anyhow::Result<()> {
+    for (at, new) in files.iter().enumerate() {
+        let written = if replaces { replace(new) } else { create(&new.file, new) };
+        if written.is_err() && !replaces {
+            for done in &files[..at] {
+                // The first error is the one to report, and only empty folders can be removed.
+                let _ = fs::remove_file(&done.file);
+                let _ = done.file.parent().map(fs::remove_dir);
+            }
+        }
+        written.with_context(|| format!("cannot write {}", new.file.display()))?;
+    }
+    Ok(())
+}
+
+fn create(path: &Path, new: &NewFile) -> io::Result<()> {
+    if let Some(folder) = path.parent() {
+        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    }
+    let mode = if new.secret { 0o600 } else { 0o644 };
+    let mut file = File::options().write(true).create_new(true).mode(mode).open(path)?;
+    file.write_all(new.text.as_bytes())?;
+    file.sync_all()
+}
+
+/// A running node may read the file at any time, so it never sees half of one.
+fn replace(new: &NewFile) -> io::Result<()> {
+    let mut next = tempfile::NamedTempFile::new_in(new.file.parent().unwrap_or(Path::new(".")))?;
+    next.write_all(new.text.as_bytes())?;
+    next.as_file().sync_all()?;
+    next.persist(&new.file)?;
+    Ok(())
+}

@@ -1,0 +1,210 @@
+//! The leaders and offsets of a cluster's partitions, and raw fetches from them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use bytes::Bytes;
+use klog::base::{ErrorCode, TopicId, TopicName};
+use klog::client::{Admin, Client, ClientError, Isolation, OffsetSpec, TopicDescription};
+use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
+
+use super::super::failure::{failed, refused, transient};
+use super::super::topic::{Extent, ROUND_BYTES, named};
+use crate::cluster::Partition;
+
+/// The last version of Fetch and of Produce that names topics, for brokers without topic ids.
+pub const LAST_WITH_NAMES: i16 = 12;
+
+/// What a broker returned for one partition.
+pub struct Fetched {
+    pub partition: Partition,
+    pub bytes: Bytes,
+    /// The first offset and the producer id of aborted transactions.
+    pub aborted: Vec<(i64, i64)>,
+}
+
+pub struct Leaders {
+    pub client: Client,
+    pub admin: Admin,
+    /// `source` or `target`, for messages.
+    pub role: &'static str,
+    pub topics: BTreeMap<TopicName, TopicDescription>,
+}
+
+impl Leaders {
+    pub fn new(client: &Client, role: &'static str) -> Leaders {
+        Leaders { client: client.clone(), admin: Admin::new(client), role, topics: BTreeMap::new() }
+    }
+
+    /// Describes topics; those that do not exist are left out.
+    pub async fn describe(
+        &self,
+        names: &[TopicName],
+    ) -> anyhow::Result<BTreeMap<TopicName, TopicDescription>> {
+        let mut found = BTreeMap::new();
+        if names.is_empty() {
+            return Ok(found);
+        }
+        let what = || format!("cannot describe the topics of the {}", self.role);
+        for (name, topic) in self.admin.describe_topics(names).await.map_err(failed(what()))? {
+            if !matches!(topic, Err(ClientError::UnknownTopic { .. })) {
+                found.insert(name, topic.map_err(failed(what()))?);
+            }
+        }
+        Ok(found)
+    }
+
+    pub async fn refresh(&mut self, names: &[TopicName]) -> anyhow::Result<()> {
+        self.topics = self.describe(names).await?;
+        Ok(())
+    }
+
+    /// The leader, its epoch and the topic's id.
+    pub fn of(&self, partition: &Partition) -> anyhow::Result<(i32, i32, TopicId)> {
+        let found = self.topics.get(&partition.0).and_then(|topic| {
+            let at = topic.partitions.binary_search_by_key(&partition.1, |it| it.partition).ok()?;
+            let described = &topic.partitions[at];
+            Some((described.leader?, described.leader_epoch.unwrap_or(-1), topic.id))
+        });
+        found.ok_or_else(|| {
+            transient(format!("{} has no leader on the {}", named(partition), self.role))
+        })
+    }
+
+    /// The name of the topic that a response names by its name or its id.
+    pub fn name_of(&self, name: &str, id: TopicId) -> Option<TopicName> {
+        let by_id = || self.topics.values().find(|topic| topic.id == id);
+        self.topics.get(name).or_else(by_id).map(|topic| topic.name.clone())
+    }
+
+    /// The offsets of all partitions of the described topics.
+    pub async fn extents(&self) -> anyhow::Result<BTreeMap<Partition, Extent>> {
+        // Ends only grow, so this order gives start ≤ end ≤ high watermark.
+        let starts = self.offsets(OffsetSpec::Earliest, Isolation::ReadUncommitted).await?;
+        let ends = self.offsets(OffsetSpec::Latest, Isolation::ReadCommitted).await?;
+        let marks = self.offsets(OffsetSpec::Latest, Isolation::ReadUncommitted).await?;
+        let extent = |key: Partition| {
+            let offsets = [&starts, &ends, &marks].map(|offsets| offsets.get(&key).copied());
+            let [Some(start), Some(end), Some(high_watermark)] = offsets else {
+                return Err(transient(format!(
+                    "{} has no offsets on the {}",
+                    named(&key),
+                    self.role
+                )));
+            };
+            Ok((key, Extent { start, end, high_watermark }))
+        };
+        self.partitions().map(extent).collect()
+    }
+
+    fn partitions(&self) -> impl Iterator<Item = Partition> {
+        let topics = self.topics.values();
+        topics
+            .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.clone(), it.partition)))
+    }
+
+    async fn offsets(
+        &self,
+        spec: OffsetSpec,
+        isolation: Isolation,
+    ) -> anyhow::Result<BTreeMap<Partition, i64>> {
+        let wanted: Vec<_> = self.partitions().map(|(name, number)| (name, number, spec)).collect();
+        let what = || format!("cannot list the offsets of the {}", self.role);
+        let mut offsets = BTreeMap::new();
+        for (key, listed) in
+            self.admin.list_offsets(&wanted, isolation).await.map_err(failed(what()))?
+        {
+            let listed = listed.map_err(|error| match error {
+                // The client's own metadata is older than the description.
+                ClientError::UnknownPartition { .. } => transient(format!("{}: {error}", what())),
+                error => failed(what())(error),
+            })?;
+            offsets.extend(listed.offset.map(|offset| (key, offset)));
+        }
+        Ok(offsets)
+    }
+
+    /// Asks all leaders at once for up to `each` bytes per partition, in the given order. A broker
+    /// returns at least one batch if it has one.
+    pub async fn fetch<'a>(
+        &self,
+        from: impl Iterator<Item = (&'a Partition, &'a i64)>,
+        each: usize,
+        isolation: Isolation,
+        wait: Duration,
+    ) -> anyhow::Result<Vec<Fetched>> {
+        let mut by_leader: BTreeMap<i32, Vec<FetchTopic>> = BTreeMap::new();
+        for (key, offset) in from {
+            let (leader, current_leader_epoch, topic_id) = self.of(key)?;
+            let wanted = FetchPartition {
+                partition: key.1,
+                current_leader_epoch,
+                fetch_offset: *offset,
+                partition_max_bytes: i32::try_from(each).unwrap_or(i32::MAX),
+                ..FetchPartition::default()
+            };
+            let topics = by_leader.entry(leader).or_default();
+            match topics.last_mut().filter(|last| *last.topic == *key.0) {
+                Some(last) => last.partitions.push(wanted),
+                None => {
+                    let (topic, partitions) = (key.0.as_str().into(), vec![wanted]);
+                    topics.push(FetchTopic { topic, topic_id, partitions, ..Default::default() });
+                }
+            }
+        }
+        let what = || format!("cannot read from the {}", self.role);
+        let max_bytes = i32::try_from(ROUND_BYTES / by_leader.len().max(1)).unwrap_or(i32::MAX);
+        let mut pending = Vec::new();
+        for (leader, topics) in by_leader {
+            let has_ids = topics.iter().all(|topic| !topic.topic_id.is_zero());
+            let request = FetchRequest {
+                max_wait_ms: i32::try_from(wait.as_millis()).unwrap_or(i32::MAX),
+                min_bytes: 1,
+                max_bytes,
+                isolation_level: i8::from(isolation == Isolation::ReadCommitted),
+                topics,
+                ..FetchRequest::default()
+            };
+            let connection = self.client.fetch_connection(leader).await.map_err(failed(what()))?;
+            let newest = if has_ids { i16::MAX } else { LAST_WITH_NAMES };
+            let sent = connection.version_up_to::<FetchRequest>(newest);
+            let sent = sent.and_then(|version| connection.enqueue(&request, version));
+            pending.push(sent.map_err(|error| failed(what())(error.into()))?);
+        }
+        let mut fetched = Vec::new();
+        for response in pending {
+            let response = response.wait(self.client.config().request_timeout + wait).await;
+            let response = response.map_err(|error| failed(what())(error.into()))?;
+            self.check("the fetch".to_owned(), response.error_code)?;
+            for topic in response.responses {
+                let name = self.name_of(&topic.topic, topic.topic_id);
+                let name =
+                    name.context("a broker sent records of a topic that was not asked for")?;
+                for data in topic.partitions {
+                    let partition = (name.clone(), data.partition_index);
+                    if data.error_code != 0 {
+                        self.check(named(&partition), data.error_code)?;
+                    }
+                    let aborted = data.aborted_transactions.iter().flatten();
+                    let aborted = aborted.map(|it| (it.first_offset, it.producer_id)).collect();
+                    let bytes = data.records.unwrap_or_default().into_bytes();
+                    fetched.push(Fetched { partition, bytes, aborted });
+                }
+            }
+        }
+        Ok(fetched)
+    }
+
+    fn check(&self, subject: String, code: i16) -> anyhow::Result<()> {
+        let what = || format!("cannot read from the {}", self.role);
+        match ErrorCode::from_wire(code).ok() {
+            Ok(()) => Ok(()),
+            // The next attempt compares the offsets, and names the cause.
+            Err(code @ ErrorCode::OffsetOutOfRange) => {
+                Err(transient(format!("{}: {subject}: {code}", what())))
+            }
+            Err(code) => Err(failed(what())(refused(subject, code, None))),
+        }
+    }
+}

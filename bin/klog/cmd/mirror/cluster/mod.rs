@@ -1,0 +1,14 @@
+//! A cluster as the source or the target of a mirror.
+
+mod groups;
+mod leaders;
+mod reader;
+mod sender;
+mod state;
+mod topics;
+mod writer;
+
+pub use groups::commit_groups;
+pub use reader::Reader;
+pub use state::state_topic;
+pub use writer::Writer;

@@ -1,0 +1,111 @@
+//! Reads the topics, committed batches and groups of a cluster.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use klog::base::TopicName;
+use klog::client::{Client, ConfigSource, Isolation};
+
+use super::super::batches::committed;
+use super::super::failure::{failed, is_denied, note_once};
+use super::super::topic::{Groups, Piece, Positions, Topic, bytes_per_partition, in_turn, named};
+use super::leaders::Leaders;
+use super::topics::configs_of;
+
+pub struct Reader {
+    leaders: Leaders,
+    round: usize,
+}
+
+impl Reader {
+    /// `role` is `source` or `target`, for messages.
+    pub fn new(client: &Client, role: &'static str) -> Reader {
+        Reader { leaders: Leaders::new(client, role), round: 0 }
+    }
+
+    pub fn cluster_id(&self) -> String {
+        self.leaders.client.cluster_id().unwrap_or_else(|| "unknown".to_owned())
+    }
+
+    pub async fn topics(
+        &mut self,
+        is_selected: impl Fn(&str) -> bool,
+    ) -> anyhow::Result<Vec<Topic>> {
+        let role = self.leaders.role;
+        let listed = self.leaders.admin.list_topics().await;
+        let listed = listed.map_err(failed(format!("cannot list the topics of the {role}")))?;
+        let wanted = listed.into_iter().filter(|topic| !topic.internal && is_selected(&topic.name));
+        let names: Vec<TopicName> = wanted.map(|topic| topic.name).collect();
+        self.leaders.refresh(&names).await?;
+        let (configs, extents) = (configs_of(&self.leaders).await?, self.leaders.extents().await?);
+        let mut topics = Vec::new();
+        for (name, described) in &self.leaders.topics {
+            let configs = configs.get(name);
+            if configs.is_none() {
+                note_once(format!("no right to read the configs of topic {name} on the {role}"));
+            }
+            let mut entries = configs.into_iter().flatten();
+            let policy = entries.find(|it| it.name == "cleanup.policy");
+            let policy = policy.and_then(|entry| entry.value.as_deref());
+            // A topic that is compacted by the default of its brokers has to stay compacted.
+            let is_copied = |entry: &&klog::client::ConfigEntry| {
+                entry.source == ConfigSource::Topic
+                    || (entry.name == "cleanup.policy" && policy != Some("delete"))
+            };
+            let own = configs.map(|entries| {
+                let own = entries.iter().filter(is_copied);
+                own.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect()
+            });
+            let all = extents.range((name.clone(), 0)..=(name.clone(), i32::MAX));
+            topics.push(Topic {
+                name: name.clone(),
+                id: described.id,
+                replication_factor: described.partitions.first().map_or(1, |it| it.replicas.len()),
+                configs: own,
+                may_be_compacted: policy.is_none_or(|policy| policy.contains("compact")),
+                partitions: all.map(|(_, extent)| *extent).collect(),
+            });
+        }
+        Ok(topics)
+    }
+
+    /// The committed offsets of all groups that the client may describe.
+    pub async fn groups(&self) -> anyhow::Result<Groups> {
+        let (admin, role) = (&self.leaders.admin, self.leaders.role);
+        let what = || format!("cannot read the groups of the {role}");
+        let listed = admin.list_groups(&[], &[]).await.map_err(failed(what()))?;
+        // Share groups have no committed offsets.
+        let listed = listed.into_iter().filter(|group| group.protocol_type != "share");
+        let names: Vec<String> = listed.map(|group| group.group).collect();
+        let mut groups = Groups::new();
+        for (group, offsets) in admin.list_group_offsets(&names, false).await {
+            match offsets {
+                Err(error) if is_denied(&error) => {
+                    note_once(format!(
+                        "no right to read the offsets of group {group} on the {role}"
+                    ));
+                }
+                offsets => drop(groups.insert(group, offsets.map_err(failed(what()))?)),
+            }
+        }
+        Ok(groups)
+    }
+
+    pub async fn read(&mut self, from: &Positions, wait: Duration) -> anyhow::Result<Vec<Piece>> {
+        self.round += 1;
+        let (order, each) = (in_turn(from, self.round), bytes_per_partition(from.len()));
+        let mut pieces = Vec::new();
+        for fetched in self.leaders.fetch(order, each, Isolation::ReadCommitted, wait).await? {
+            let partition = fetched.partition;
+            let Some(position) = from.get(&partition).copied() else { continue };
+            let what =
+                || format!("cannot read {} from the {}", named(&partition), self.leaders.role);
+            let (batches, next) =
+                committed(fetched.bytes, position, fetched.aborted).with_context(what)?;
+            if next > position {
+                pieces.push(Piece { partition, batches, next });
+            }
+        }
+        Ok(pieces)
+    }
+}

@@ -1,0 +1,228 @@
+//! The state of a mirror in a compacted topic of the target cluster.
+//!
+//! The key `TOPIC` has a [`Link`], and the key `TOPIC/PARTITION/NUMBER` a [`Chunk`] of the
+//! partition's offset map, both as JSON. Each change is a transaction: it is atomic, and a mirror
+//! that starts fences an earlier one.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow};
+use klog::base::{ErrorCode, InvalidTopicName, TopicName, with_causes};
+use klog::client::{
+    Client, ErrorClass, Isolation, NewTopic, ProduceError, ProducerConfig, ProducerRecord,
+    TransactionError, TransactionalProducer,
+};
+use klog::record::Record;
+use serde::{Deserialize, Serialize};
+
+use super::super::batches::{committed, decode};
+use super::super::failure::transient;
+use super::super::offset_map::{Chunk, OffsetMap};
+use super::super::sides::Access;
+use super::super::topic::{ROUND_BYTES, named};
+use super::leaders::Leaders;
+use super::topics;
+use crate::cluster::Partition;
+use crate::connect::explain;
+use crate::exit::advise;
+
+/// Ties a topic of the target to one of the source.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Link {
+    pub source_id: String,
+    pub target_id: String,
+    /// The producer id of all batches that the mirror writes to the topic.
+    pub producer_id: i64,
+}
+
+/// A key of the state with its new value; `None` removes the key.
+pub type Entry = (String, Option<Vec<u8>>);
+
+pub fn link_entry(topic: &TopicName, link: &Link) -> anyhow::Result<Entry> {
+    Ok((topic.to_string(), Some(serde_json::to_vec(link)?)))
+}
+
+pub fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> anyhow::Result<Entry> {
+    let value = chunk.map(|chunk| serde_json::to_vec(&chunk)).transpose()?;
+    Ok((format!("{}/{}/{number}", key.0, key.1), value))
+}
+
+pub fn state_topic(mirror: &str) -> Result<TopicName, InvalidTopicName> {
+    TopicName::new(&format!("__klog_mirror-{mirror}"))
+}
+
+/// The state as it was stored.
+#[derive(Default)]
+pub struct Stored {
+    pub links: BTreeMap<TopicName, Link>,
+    pub maps: BTreeMap<Partition, OffsetMap>,
+}
+
+pub struct State {
+    topic: TopicName,
+    /// `None` if the target is only inspected.
+    producer: Option<TransactionalProducer>,
+}
+
+impl State {
+    pub async fn open(
+        client: &Client,
+        mirror: &str,
+        access: Access,
+    ) -> anyhow::Result<(State, Stored)> {
+        let topic =
+            state_topic(mirror).map_err(|error| advise(error, "--name sets another name"))?;
+        let mut leaders = Leaders::new(client, "target");
+        let names = std::slice::from_ref(&topic);
+        leaders.refresh(names).await.map_err(|error| with_rights(error, mirror))?;
+        let mut producer = None;
+        if access == Access::Write {
+            if leaders.topics.is_empty() {
+                create(&leaders, &topic).await?;
+            }
+            let config = ProducerConfig {
+                transactional_id: Some(format!("klog-mirror-{mirror}")),
+                // A transaction that times out looks like a takeover, so the commit gives up first.
+                max_block: client.config().api_timeout.min(Duration::from_secs(30)),
+                request_timeout: client.config().request_timeout,
+                linger: Duration::from_millis(1),
+                ..ProducerConfig::default()
+            };
+            let started = TransactionalProducer::init(client, config).await;
+            producer = Some(started.map_err(|error| with_rights(failure(error), mirror))?);
+            leaders.refresh(names).await?;
+            if leaders.topics.is_empty() {
+                return Err(transient(format!("the target does not know topic {topic} yet")));
+            }
+        }
+        let stored = read(&leaders, access).await.map_err(|error| with_rights(error, mirror))?;
+        Ok((State { topic, producer }, stored))
+    }
+
+    /// Stores all entries or none.
+    pub async fn store(&self, entries: Vec<Entry>) -> anyhow::Result<()> {
+        let Some(producer) = self.producer.as_ref().filter(|_| !entries.is_empty()) else {
+            return Ok(());
+        };
+        producer.begin().map_err(failure)?;
+        for (key, value) in entries {
+            let record = ProducerRecord {
+                partition: Some(0),
+                value: value.map(Into::into),
+                ..ProducerRecord::new(self.topic.clone(), "").with_key(key)
+            };
+            match producer.send(record).await {
+                Ok(_) => {}
+                Err(ProduceError::Transaction(error)) => return Err(failure(error)),
+                // The commit fails with this cause.
+                Err(_) => break,
+            }
+        }
+        producer.commit().await.map_err(failure)
+    }
+}
+
+async fn create(leaders: &Leaders, topic: &TopicName) -> anyhow::Result<()> {
+    let (default, brokers) = topics::replication(leaders, topic).await?;
+    // Small segments keep the part short that is not compacted yet, which each start reads.
+    let configs = [("cleanup.policy", "compact"), ("segment.bytes", "8388608")];
+    let new = NewTopic {
+        partitions: Some(1),
+        replication_factor: i16::try_from(default.max(brokers.min(3))).ok(),
+        configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
+        ..NewTopic::new(topic.clone())
+    };
+    topics::create(leaders, &[new]).await
+}
+
+fn failure(error: TransactionError) -> anyhow::Error {
+    const WHAT: &str = "cannot store the state of the mirror on the target";
+    let is_denied = matches!(
+        error.code(),
+        Some(ErrorCode::TopicAuthorizationFailed | ErrorCode::TransactionalIdAuthorizationFailed)
+    );
+    // A leader's refusal of the epoch only aborts the transaction. To start again then would fence
+    // the mirror that has taken over.
+    let is_fenced =
+        matches!(error.code(), Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch));
+    match error.class() {
+        _ if is_fenced => advise(
+            anyhow::Error::from(error).context("another mirror of the same name has taken over"),
+            "mirrors of different topics run side by side if each has its own --name",
+        ),
+        ErrorClass::Retriable | ErrorClass::Abortable if !is_denied => {
+            transient(format!("{WHAT}: {}", with_causes(&error)))
+        }
+        _ => explain(error).context(WHAT),
+    }
+}
+
+/// Names all rights on the state at once, so that the operator need not find them one by one.
+fn with_rights(error: anyhow::Error, mirror: &str) -> anyhow::Error {
+    if !format!("{error:#}").contains("AUTHORIZATION_FAILED") {
+        return error;
+    }
+    let hint = format!(
+        "the mirror needs create, read and write on topic:__klog_mirror-{mirror}, and write on \
+         transactional-id:klog-mirror-{mirror}"
+    );
+    advise(error, hint)
+}
+
+async fn read(leaders: &Leaders, access: Access) -> anyhow::Result<Stored> {
+    let Some((key, extent)) = leaders.extents().await?.pop_first() else {
+        return Ok(Stored::default());
+    };
+    // The last transaction of the mirror before may be committed, but not visible yet.
+    if access == Access::Write && extent.end < extent.high_watermark {
+        return Err(transient(format!("{} still has an open transaction", named(&key))));
+    }
+    let (mut links, mut chunks) = (BTreeMap::new(), BTreeMap::new());
+    let mut position = extent.start;
+    while position < extent.end {
+        let (from, wait) = ([(&key, &position)].into_iter(), Duration::from_millis(200));
+        for fetched in leaders.fetch(from, ROUND_BYTES, Isolation::ReadCommitted, wait).await? {
+            let (batches, next) = committed(fetched.bytes, position, fetched.aborted)?;
+            for batch in &batches {
+                for record in decode(batch)? {
+                    let at = record.offset;
+                    replay(record, &mut links, &mut chunks).with_context(|| {
+                        format!("offset {at} of {} is not the state of a mirror", named(&key))
+                    })?;
+                }
+            }
+            position = next;
+        }
+    }
+    let mut maps = BTreeMap::new();
+    for (partition, chunks) in chunks.into_iter().filter(|(_, chunks)| !chunks.is_empty()) {
+        let map = OffsetMap::from_chunks(chunks.into_values().collect()).ok_or_else(|| {
+            anyhow!("topic {} lacks a part of the state of {}", key.0, named(&partition))
+        })?;
+        maps.insert(partition, map);
+    }
+    Ok(Stored { links, maps })
+}
+
+fn replay(
+    record: Record,
+    links: &mut BTreeMap<TopicName, Link>,
+    chunks: &mut BTreeMap<Partition, BTreeMap<u64, Chunk>>,
+) -> anyhow::Result<()> {
+    let key = record.key.context("the record has no key")?;
+    match (&str::from_utf8(&key)?.split('/').collect::<Vec<_>>()[..], record.value) {
+        ([topic], Some(value)) => {
+            links.insert(TopicName::new(topic)?, serde_json::from_slice(&value)?);
+        }
+        ([topic, partition, number], value) => {
+            let chunks = chunks.entry((TopicName::new(topic)?, partition.parse()?)).or_default();
+            match value {
+                Some(value) => chunks.insert(number.parse()?, serde_json::from_slice(&value)?),
+                None => chunks.remove(&number.parse()?),
+            };
+        }
+        _ => return Err(anyhow!("the record has an unknown key")),
+    }
+    Ok(())
+}

@@ -1,0 +1,149 @@
+//! `mirror.json`: the topics, segments and groups of a folder. Replacing it commits a change.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow};
+use klog::base::{TopicId, TopicName, decode_text};
+use serde::{Deserialize, Serialize};
+
+use super::super::topic::named;
+use crate::cluster::Partition;
+use crate::exit::Hint as _;
+
+pub const FILE: &str = "mirror.json";
+pub const NEXT_FILE: &str = "mirror.json.next";
+const FORMAT: u32 = 1;
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Manifest {
+    format: u32,
+    /// The cluster that the records come from.
+    pub cluster_id: String,
+    pub topics: BTreeMap<String, StoredTopic>,
+    /// Offsets by group, topic and partition.
+    pub groups: BTreeMap<String, BTreeMap<String, BTreeMap<i32, StoredOffset>>>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StoredTopic {
+    pub id: String,
+    pub replication_factor: usize,
+    /// `None` if the mirror was not allowed to read them.
+    pub configs: Option<BTreeMap<String, String>>,
+    pub partitions: Vec<StoredPartition>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StoredPartition {
+    pub start: i64,
+    /// The next offset to read from the source.
+    pub end: i64,
+    pub segments: Vec<Segment>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Segment {
+    pub base_offset: i64,
+    /// Further bytes in the file are from an interrupted run.
+    pub bytes: u64,
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StoredOffset {
+    pub offset: i64,
+    pub metadata: String,
+}
+
+pub fn segment_path(folder: &Path, partition: &Partition, base_offset: i64) -> PathBuf {
+    folder.join(named(partition)).join(format!("{base_offset:020}.log"))
+}
+
+impl Manifest {
+    pub fn new(cluster_id: String) -> Manifest {
+        Manifest { format: FORMAT, cluster_id, topics: BTreeMap::new(), groups: BTreeMap::new() }
+    }
+
+    /// `None` if the folder has no manifest.
+    pub fn read(folder: &Path) -> anyhow::Result<Option<Manifest>> {
+        let path = folder.join(FILE);
+        let bytes = match fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            bytes => bytes.with_context(|| format!("cannot read {}", path.display()))?,
+        };
+        Manifest::parse(&bytes)
+            .with_context(|| format!("{} is not valid", path.display()))
+            .hint("`klog dump-segment --records` still reads the segments of the folder")
+            .map(Some)
+    }
+
+    fn parse(bytes: &[u8]) -> anyhow::Result<Manifest> {
+        #[derive(Deserialize)]
+        struct Version {
+            format: u32,
+        }
+        let text = decode_text(bytes)?;
+        let Version { format } = serde_json::from_str(&text)?;
+        if format != FORMAT {
+            return Err(anyhow!("it has format {format}, and this klog reads format {FORMAT}"));
+        }
+        let manifest: Manifest = serde_json::from_str(&text)?;
+        for (name, topic) in &manifest.topics {
+            // Names become paths.
+            TopicName::new(name)?;
+            let is_ordered = |it: &StoredPartition| {
+                let bases = it.segments.iter().map(|segment| segment.base_offset);
+                [0, it.start].into_iter().chain(bases).chain([it.end]).is_sorted()
+            };
+            if TopicId::parse(&topic.id).is_none() || !topic.partitions.iter().all(is_ordered) {
+                return Err(anyhow!("topic {name} has an invalid id or offsets out of order"));
+            }
+        }
+        Ok(manifest)
+    }
+
+    /// Replaces the file, so that a power loss leaves the old or the new one.
+    pub fn write(&self, folder: &Path) -> anyhow::Result<()> {
+        let (next, path) = (folder.join(NEXT_FILE), folder.join(FILE));
+        let mut text = serde_json::to_vec_pretty(self)?;
+        text.push(b'\n');
+        let write = || {
+            let mut file = File::create(&next)?;
+            file.write_all(&text)?;
+            file.sync_all()?;
+            fs::rename(&next, &path)?;
+            File::open(folder)?.sync_all()
+        };
+        write().with_context(|| format!("cannot write {}", path.display()))
+    }
+
+    pub fn partition(&self, (topic, number): &Partition) -> Option<&StoredPartition> {
+        self.topics.get(topic.as_str())?.partitions.get(usize::try_from(*number).ok()?)
+    }
+
+    pub fn partition_mut(&mut self, (topic, number): &Partition) -> Option<&mut StoredPartition> {
+        self.topics.get_mut(topic.as_str())?.partitions.get_mut(usize::try_from(*number).ok()?)
+    }
+
+    /// Checks that the segments of a partition have all their bytes.
+    pub fn check_segments(&self, folder: &Path, partition: &Partition) -> anyhow::Result<()> {
+        for segment in self.partition(partition).iter().flat_map(|it| &it.segments) {
+            let path = segment_path(folder, partition, segment.base_offset);
+            let found = fs::metadata(&path);
+            let found = found.with_context(|| format!("cannot read {}", path.display()))?.len();
+            if found < segment.bytes {
+                let (path, wanted) = (path.display(), segment.bytes);
+                return Err(anyhow!("{path} has {found} bytes, but {FILE} counts {wanted}"))
+                    .hint("the folder is incomplete; copy it again, or leave the topic out");
+            }
+        }
+        Ok(())
+    }
+}

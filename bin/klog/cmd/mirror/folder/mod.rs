@@ -1,0 +1,11 @@
+//! A folder as the source or the target of a mirror.
+//!
+//! `TOPIC-PARTITION/OFFSET.log` are segments in Kafka's format, with the committed batches and the
+//! offsets of the source. The manifest says how many of their bytes count.
+
+mod manifest;
+mod reader;
+mod writer;
+
+pub use reader::Reader;
+pub use writer::Writer;

@@ -1,0 +1,183 @@
+//! Reads the topics, batches and groups of a folder, also while a mirror appends to it.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow};
+use klog::base::{TopicId, TopicName};
+use klog::client::CommittedOffset;
+use klog::record::{Batch, BatchHeader, HEADER_LEN};
+
+use super::super::batches::committed;
+use super::super::topic::{
+    Extent, Groups, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition, in_turn,
+};
+use super::manifest::{FILE, Manifest, Segment, segment_path};
+use crate::cluster::Partition;
+use crate::exit::Hint as _;
+
+/// Where a read has ended.
+#[derive(Clone, Copy)]
+struct Bookmark {
+    offset: i64,
+    /// An index of the partition's segments.
+    segment: usize,
+    byte: u64,
+}
+
+pub struct Reader {
+    folder: PathBuf,
+    manifest: Manifest,
+    bookmarks: BTreeMap<Partition, Bookmark>,
+    round: usize,
+}
+
+fn manifest_of(folder: &Path) -> anyhow::Result<Manifest> {
+    let missing = || anyhow!("{} has no {FILE}", folder.display());
+    Manifest::read(folder)?.ok_or_else(missing).hint("name a folder that `klog mirror` has written")
+}
+
+impl Reader {
+    pub fn open(folder: &Path) -> anyhow::Result<Reader> {
+        let manifest = manifest_of(folder)?;
+        Ok(Reader { folder: folder.to_owned(), manifest, bookmarks: BTreeMap::new(), round: 0 })
+    }
+
+    pub fn cluster_id(&self) -> String {
+        self.manifest.cluster_id.clone()
+    }
+
+    pub fn survey(
+        &mut self,
+        is_selected: impl Fn(&str) -> bool,
+    ) -> anyhow::Result<(Vec<Topic>, Groups)> {
+        self.manifest = manifest_of(&self.folder)?;
+        let mut topics = Vec::new();
+        for (name, stored) in self.manifest.topics.iter().filter(|(name, _)| is_selected(name)) {
+            let partitions = stored.partitions.iter();
+            let topic = Topic {
+                name: TopicName::new(name)?,
+                id: TopicId::parse(&stored.id).unwrap_or_default(),
+                replication_factor: stored.replication_factor,
+                configs: stored.configs.clone(),
+                // Nothing removes records from a folder.
+                may_be_compacted: false,
+                partitions: partitions
+                    .map(|it| Extent { start: it.start, end: it.end, high_watermark: it.end })
+                    .collect(),
+            };
+            topic
+                .extents()
+                .try_for_each(|(key, _)| self.manifest.check_segments(&self.folder, &key))?;
+            topics.push(topic);
+        }
+        let mut groups = Groups::new();
+        for (group, of_topics) in &self.manifest.groups {
+            let offsets = groups.entry(group.clone()).or_default();
+            for (topic, partitions) in of_topics {
+                for (number, stored) in partitions {
+                    let metadata = stored.metadata.clone();
+                    let committed =
+                        CommittedOffset { metadata, ..CommittedOffset::at(stored.offset) };
+                    offsets.insert((TopicName::new(topic)?, *number), committed);
+                }
+            }
+        }
+        Ok((topics, groups))
+    }
+
+    pub fn read(&mut self, from: &Positions) -> anyhow::Result<Vec<Piece>> {
+        self.round += 1;
+        let (mut pieces, mut bytes) = (Vec::new(), 0);
+        for (partition, position) in in_turn(from, self.round) {
+            if bytes >= ROUND_BYTES as u64 {
+                break;
+            }
+            if let Some(piece) =
+                self.read_one(partition, *position, bytes_per_partition(from.len()))?
+            {
+                bytes += piece.bytes();
+                pieces.push(piece);
+            }
+        }
+        Ok(pieces)
+    }
+
+    fn read_one(
+        &mut self,
+        key: &Partition,
+        position: i64,
+        most: usize,
+    ) -> anyhow::Result<Option<Piece>> {
+        let Some(stored) = self.manifest.partition(key).filter(|it| position < it.end) else {
+            return Ok(None);
+        };
+        let known = self.bookmarks.get(key).filter(|mark| mark.offset == position).copied();
+        let mut mark = known.unwrap_or_else(|| {
+            let behind = stored.segments.partition_point(|it| it.base_offset <= position);
+            Bookmark { offset: position, segment: behind.saturating_sub(1), byte: 0 }
+        });
+        let mut batches = Vec::new();
+        while batches.is_empty() {
+            match stored.segments.get(mark.segment) {
+                Some(segment) if mark.byte < segment.bytes => {
+                    let path = segment_path(&self.folder, key, segment.base_offset);
+                    batches = read_batches(&path, *segment, stored.end, &mut mark, most)
+                        .with_context(|| format!("cannot read {}", path.display()))
+                        .hint("`klog dump-segment --verify` on the file shows the damage")?;
+                }
+                Some(_) if mark.segment + 1 < stored.segments.len() => {
+                    (mark.segment, mark.byte) = (mark.segment + 1, 0);
+                }
+                // Only markers and aborted records were left on the source.
+                _ => {
+                    mark.offset = stored.end;
+                    break;
+                }
+            }
+        }
+        self.bookmarks.insert(key.clone(), mark);
+        Ok(Some(Piece { partition: key.clone(), batches, next: mark.offset }))
+    }
+}
+
+/// Reads about `most` bytes of whole batches at the bookmark, and moves it behind them. Batches
+/// before its offset are skipped. `end` is the offset behind the partition.
+fn read_batches(
+    path: &Path,
+    segment: Segment,
+    end: i64,
+    mark: &mut Bookmark,
+    most: usize,
+) -> anyhow::Result<Vec<Batch>> {
+    let (file, start) = (File::open(path)?, mark.byte);
+    let left = usize::try_from(segment.bytes - start).unwrap_or(usize::MAX);
+    let damaged = |at: usize| format!("the batch at byte {} is damaged", start + at as u64);
+    let mut head = [0; HEADER_LEN];
+    file.read_exact_at(&mut head, start)?;
+    let first = BatchHeader::parse(&head).with_context(|| damaged(0))?.size_in_bytes();
+    let mut bytes = vec![0; most.max(first).min(left)];
+    file.read_exact_at(&mut bytes, start)?;
+    // No checksum covers offsets and lengths, and a wrong one would drop records silently.
+    let mut next = if start == 0 { segment.base_offset } else { 0 };
+    let mut whole = 0;
+    while whole < bytes.len() && (whole + HEADER_LEN <= bytes.len() || bytes.len() == left) {
+        let header = BatchHeader::parse(&bytes[whole..]).with_context(|| damaged(whole))?;
+        let behind = whole + header.size_in_bytes();
+        if behind > left || header.base_offset < next || header.last_offset() >= end {
+            return Err(anyhow!(damaged(whole)));
+        }
+        // The last batch waits for the next read unless its successor confirms its offsets.
+        let is_confirmed = behind == left || behind + HEADER_LEN <= bytes.len() || whole == 0;
+        if behind > bytes.len() || !is_confirmed {
+            break;
+        }
+        (whole, next) = (behind, header.last_offset() + 1);
+    }
+    bytes.truncate(whole);
+    let (batches, next) = committed(bytes.into(), mark.offset, Vec::new())?;
+    (mark.offset, mark.byte) = (next, start + whole as u64);
+    Ok(batches)
+}

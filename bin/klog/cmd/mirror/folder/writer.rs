@@ -1,0 +1,245 @@
+//! Appends batches to the segments of a folder, and commits them with the manifest.
+
+use std::collections::BTreeSet;
+use std::fs::{self, DirBuilder, File, TryLockError};
+use std::io::{self, BufWriter, ErrorKind, Seek as _, SeekFrom, Write as _};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, anyhow};
+use klog::record::{Batch, BatchProducer, HEADER_LEN};
+
+use super::super::batches::header_of;
+use super::super::failure::source_recreated;
+use super::super::sides::Access;
+use super::super::topic::{Groups, Piece, Positions, Topic, named};
+use super::manifest::{
+    FILE, Manifest, NEXT_FILE, Segment, StoredOffset, StoredPartition, StoredTopic, segment_path,
+};
+use crate::cluster::Partition;
+use crate::exit::Hint as _;
+
+/// Bounds the bytes that a reader skips when it starts in the middle.
+const SEGMENT_BYTES: u64 = 256 << 20;
+/// An interruption loses the work of this time.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
+
+pub struct Writer {
+    folder: PathBuf,
+    manifest: Manifest,
+    /// The locked folder; `None` if it is only inspected.
+    lock: Option<File>,
+    /// Partitions whose files agree with the manifest.
+    checked: BTreeSet<Partition>,
+    /// Files and folders with changes that are not on the disk yet.
+    unsynced: BTreeSet<PathBuf>,
+    /// The time of the first change since the last commit.
+    changed: Option<Instant>,
+}
+
+impl Writer {
+    pub fn open(folder: &Path, cluster_id: String, access: Access) -> anyhow::Result<Writer> {
+        let lock = (access == Access::Write).then(|| lock(folder)).transpose()?;
+        let manifest = match Manifest::read(folder)? {
+            Some(manifest) if manifest.cluster_id == cluster_id => manifest,
+            Some(Manifest { cluster_id: other, .. }) => {
+                let folder = folder.display();
+                return Err(anyhow!("{folder} is a copy of cluster {other}, not of {cluster_id}"))
+                    .hint("give each cluster a folder of its own");
+            }
+            None => {
+                require_empty(folder)?;
+                let manifest = Manifest::new(cluster_id);
+                if lock.is_some() {
+                    manifest.write(folder)?;
+                }
+                manifest
+            }
+        };
+        let (checked, unsynced) = (BTreeSet::new(), BTreeSet::new());
+        Ok(Writer { folder: folder.to_owned(), manifest, lock, checked, unsynced, changed: None })
+    }
+
+    pub fn has(&self, partition: &Partition) -> bool {
+        self.manifest.partition(partition).is_some()
+    }
+
+    pub fn prepare(&mut self, topics: &[Topic]) -> anyhow::Result<Positions> {
+        let mut positions = Positions::new();
+        for topic in topics {
+            let stored = self.manifest.topics.get(topic.name.as_str());
+            if stored.is_some_and(|stored| stored.id != topic.id.to_string()) {
+                let remedy = "copy the new one to another folder".to_owned();
+                return Err(source_recreated(&topic.name, remedy));
+            }
+            if self.lock.is_some() {
+                self.describe(topic);
+            }
+            for (key, _) in topic.extents() {
+                let Some(end) = self.manifest.partition(&key).map(|it| it.end) else { continue };
+                if self.checked.insert(key.clone()) {
+                    self.manifest.check_segments(&self.folder, &key)?;
+                    if self.lock.is_some() {
+                        let what = || format!("cannot write to {}", self.folder.display());
+                        self.discard_uncommitted(&key).with_context(what)?;
+                    }
+                }
+                positions.insert(key, end);
+            }
+        }
+        self.commit()?;
+        Ok(positions)
+    }
+
+    /// Brings the topic's configs and partitions in the manifest up to date.
+    fn describe(&mut self, topic: &Topic) {
+        let stored = self.manifest.topics.entry(topic.name.to_string()).or_insert(StoredTopic {
+            id: topic.id.to_string(),
+            replication_factor: 0,
+            configs: None,
+            partitions: Vec::new(),
+        });
+        let has_other_configs = topic.configs.is_some() && stored.configs != topic.configs;
+        if has_other_configs {
+            stored.configs.clone_from(&topic.configs);
+        }
+        let new = topic.partitions.get(stored.partitions.len()..).unwrap_or_default();
+        if has_other_configs
+            || !new.is_empty()
+            || stored.replication_factor != topic.replication_factor
+        {
+            self.changed.get_or_insert_with(Instant::now);
+        }
+        stored.replication_factor = topic.replication_factor;
+        let empty = |start| StoredPartition { start, end: start, segments: Vec::new() };
+        stored.partitions.extend(new.iter().map(|extent| empty(extent.start)));
+    }
+
+    /// Removes what an interrupted run has written behind the manifest.
+    fn discard_uncommitted(&self, key: &Partition) -> io::Result<()> {
+        let Some(stored) = self.manifest.partition(key) else { return Ok(()) };
+        let folder = self.folder.join(named(key));
+        fs::create_dir_all(&folder)?;
+        if let Some(last) = stored.segments.last() {
+            let path = segment_path(&self.folder, key, last.base_offset);
+            if fs::metadata(&path)?.len() > last.bytes {
+                File::options().write(true).open(path)?.set_len(last.bytes)?;
+            }
+        }
+        for entry in fs::read_dir(folder)? {
+            let entry = entry?;
+            let base =
+                entry.file_name().to_str().and_then(|it| it.strip_suffix(".log")?.parse().ok());
+            if base.is_some_and(|base: i64| base >= stored.end) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+        Ok(())
+    }
+
+    pub fn write(&mut self, pieces: Vec<Piece>) -> anyhow::Result<()> {
+        for Piece { partition, batches, next } in pieces {
+            let stored = self.manifest.partition_mut(&partition);
+            let stored =
+                stored.with_context(|| format!("{} is not prepared", named(&partition)))?;
+            if let Some(first) = batches.first() {
+                let open = stored.segments.pop_if(|last| last.bytes < SEGMENT_BYTES);
+                let base_offset = first.header().base_offset;
+                let mut segment = open.unwrap_or(Segment { base_offset, bytes: 0 });
+                let path = segment_path(&self.folder, &partition, segment.base_offset);
+                if segment.bytes == 0 {
+                    self.unsynced
+                        .extend([self.folder.join(named(&partition)), self.folder.clone()]);
+                }
+                segment.bytes = append(&path, segment.bytes, &batches)
+                    .with_context(|| format!("cannot write {}", path.display()))?;
+                stored.segments.push(segment);
+                self.unsynced.insert(path);
+            }
+            stored.end = next;
+            self.changed.get_or_insert_with(Instant::now);
+        }
+        match self.changed.is_some_and(|since| since.elapsed() >= COMMIT_INTERVAL) {
+            true => self.commit(),
+            false => Ok(()),
+        }
+    }
+
+    pub fn store_groups(&mut self, groups: &Groups) -> anyhow::Result<()> {
+        for (group, offsets) in groups {
+            let topics = self.manifest.groups.entry(group.clone()).or_default();
+            for ((topic, number), committed) in offsets {
+                let new =
+                    StoredOffset { offset: committed.offset, metadata: committed.metadata.clone() };
+                let partitions = topics.entry(topic.to_string()).or_default();
+                if partitions.get(number) != Some(&new) {
+                    partitions.insert(*number, new);
+                    self.changed.get_or_insert_with(Instant::now);
+                }
+            }
+        }
+        self.commit()
+    }
+
+    /// Syncs the segments, then replaces the manifest.
+    pub fn commit(&mut self) -> anyhow::Result<()> {
+        if self.changed.take().is_none() {
+            return Ok(());
+        }
+        for path in std::mem::take(&mut self.unsynced) {
+            let synced = File::open(&path).and_then(|file| file.sync_all());
+            synced.with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        self.manifest.write(&self.folder)
+    }
+}
+
+/// Writes batches at a byte of a segment, and returns the byte behind them.
+fn append(path: &Path, at: u64, batches: &[Batch]) -> io::Result<u64> {
+    let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
+    file.seek(SeekFrom::Start(at))?;
+    let mut out = BufWriter::with_capacity(256 << 10, file);
+    for batch in batches {
+        // Without its marker, a transactional batch would look unfinished.
+        out.write_all(&header_of(batch, BatchProducer::NONE, batch.header().base_offset))?;
+        out.write_all(&batch.bytes()[HEADER_LEN..])?;
+    }
+    out.flush()?;
+    out.stream_position()
+}
+
+/// Creates the folder, only for its owner as a data directory is, and locks it.
+fn lock(folder: &Path) -> anyhow::Result<File> {
+    let open = || {
+        if !folder.is_dir() {
+            DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+            File::open(folder.join(".."))?.sync_all()?;
+        }
+        File::open(folder)
+    };
+    let file = open().with_context(|| format!("cannot create {}", folder.display()))?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::WouldBlock) => {
+            Err(anyhow!("another mirror writes to {}", folder.display())).hint("stop it first")
+        }
+        Err(TryLockError::Error(error)) => {
+            Err(error).with_context(|| format!("cannot lock {}", folder.display()))
+        }
+    }
+}
+
+/// A broker's data directory has files of the same names, which the mirror would overwrite.
+fn require_empty(folder: &Path) -> anyhow::Result<()> {
+    let entries = match fs::read_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        entries => entries.with_context(|| format!("cannot read {}", folder.display()))?,
+    };
+    let mut names = entries.flatten().map(|entry| entry.file_name());
+    match names.any(|name| name != NEXT_FILE && name != "lost+found") {
+        true => Err(anyhow!("{} has other files, and no {FILE}", folder.display()))
+            .hint("name a new or empty folder"),
+        false => Ok(()),
+    }
+}

@@ -1,0 +1,276 @@
+//! `klog profiles`
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow};
+use clap::Subcommand;
+use klog::base::{decode_properties, quoted};
+use klog::client::{
+    Admin, ClientConfig, PropertyError, Role, SaslMechanism, parse_properties, shared_properties,
+};
+use serde::Serialize;
+
+use crate::client_args::ClientArgs;
+use crate::connect::{Properties, connect, explain};
+use crate::logging::LogArgs;
+use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
+use crate::{admin_args, profile, values};
+
+/// List, show and check the profiles that --profile names
+///
+/// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
+#[derive(clap::Args, Debug)]
+#[command(
+    arg_required_else_help = true,
+    disable_help_subcommand = true,
+    after_long_help = "Examples:
+  klog profiles list
+  klog profiles check prod"
+)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+    /// How to print the result
+    #[arg(long, global = true, value_enum, default_value = "table", display_order = 700)]
+    format: ListFormat,
+}
+
+#[derive(Subcommand, Debug)]
+enum Command {
+    /// List the profiles, without connecting
+    #[command(after_long_help = "Examples:
+  klog profiles list
+  klog profiles list --format json")]
+    List,
+    /// Show the properties of a profile, without its secrets
+    #[command(after_long_help = "Examples:
+  klog profiles show prod
+  klog profiles show prod --format json")]
+    Show {
+        /// The profile
+        #[arg(value_name = "NAME", value_parser = values::file_stem)]
+        name: String,
+    },
+    /// Connect and log in with profiles
+    ///
+    /// The exit code is 1 if one of them does not work.
+    #[command(after_long_help = "Examples:
+  klog profiles check
+  klog profiles check prod --timeout 30s")]
+    Check {
+        /// The profiles [default: all]
+        #[arg(value_name = "NAME", value_parser = values::file_stem)]
+        names: Vec<String>,
+        /// Time limit for each profile
+        #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = values::duration)]
+        timeout: Duration,
+    },
+}
+
+pub fn run(Args { command, format }: Args, log: &LogArgs) -> anyhow::Result<()> {
+    admin_args::run(log, async {
+        match command {
+            Command::List => list(format),
+            Command::Show { name } => show(&name, format),
+            Command::Check { names, timeout } => check(names, timeout, format).await,
+        }
+    })
+}
+
+fn all_names() -> Vec<String> {
+    profile::folder().map(|folder| profile::names(&folder)).unwrap_or_default()
+}
+
+fn no_profiles() -> String {
+    let folder = profile::folder().unwrap_or_else(|| "~/.config/klog/profiles".into());
+    format!("no profiles yet: write client properties to {}/NAME.properties", folder.display())
+}
+
+/// The settings of a profile as all commands read them; without servers if it names none.
+fn config_of(name: &str, timeout: Duration) -> anyhow::Result<ClientConfig> {
+    let args = ClientArgs {
+        bootstrap_server: Vec::new(),
+        properties: Vec::new(),
+        command_config: None,
+        profile: Some(name.to_owned()),
+        timeout: Some(timeout),
+    };
+    let properties = Properties::gather(&args, Role::Admin)?;
+    let (mut config, ()) = properties.configs(Role::Admin, timeout, |_| Ok(()))?;
+    if !properties.has("bootstrap.servers") && !properties.has("metadata.broker.list") {
+        config.bootstrap.clear();
+    }
+    Ok(config)
+}
+
+#[derive(Default, Serialize)]
+struct Listed {
+    profile: String,
+    /// Whether KLOG_PROFILE names it.
+    default: bool,
+    servers: Vec<String>,
+    protocol: Option<&'static str>,
+    mechanism: Option<&'static str>,
+    valid: bool,
+    file: PathBuf,
+}
+
+impl Row for Listed {
+    const HEADER: &'static [&'static str] =
+        &["profile", "servers", "protocol", "mechanism", "remark"];
+    const TEXT: &'static [&'static str] = &["servers", "remark"];
+
+    fn cells(&self) -> Vec<String> {
+        let remark = (!self.valid).then_some("not valid").or(self.default.then_some("default"));
+        let servers = Some(self.servers.join(", ")).filter(|servers| !servers.is_empty());
+        let (protocol, mechanism) = (or_dash(&self.protocol), or_dash(&self.mechanism));
+        vec![self.profile.clone(), or_dash(&servers), protocol, mechanism, or_dash(&remark)]
+    }
+
+    fn is_bad(&self) -> bool {
+        !self.valid
+    }
+}
+
+fn list(format: ListFormat) -> anyhow::Result<()> {
+    let (mut rows, mut invalid) = (Rows::new(format), None);
+    for name in all_names() {
+        let default = std::env::var("KLOG_PROFILE").is_ok_and(|default| default == name);
+        let file = profile::folder().unwrap_or_default().join(format!("{name}.properties"));
+        let mut row = Listed { profile: name.clone(), default, file, ..Listed::default() };
+        match config_of(&name, Duration::from_secs(1)) {
+            Ok(ClientConfig { bootstrap, security, .. }) => {
+                let oauth = security.oauth.map(|_| SaslMechanism::OAuthBearer);
+                row.mechanism = security.sasl.map(|it| it.mechanism).or(oauth).map(|it| it.name());
+                row.protocol = Some(match (&security.tls, &row.mechanism) {
+                    (None, None) => "PLAINTEXT",
+                    (Some(_), None) => "SSL",
+                    (None, Some(_)) => "SASL_PLAINTEXT",
+                    (Some(_), Some(_)) => "SASL_SSL",
+                });
+                (row.servers, row.valid) = (bootstrap, true);
+            }
+            Err(_) => invalid = Some(name),
+        }
+        rows.push(row)?;
+    }
+    rows.finish_or(no_profiles)?;
+    if let Some(name) = invalid {
+        note(format!("`klog profiles check {}` says why the profile is not valid", quoted(name)));
+    }
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct Property {
+    key: String,
+    /// `None` for a secret.
+    value: Option<String>,
+}
+
+impl Row for Property {
+    const HEADER: &'static [&'static str] = &["key", "value"];
+
+    fn cells(&self) -> Vec<String> {
+        let value = match self.value.as_deref() {
+            Some(pem) if pem.contains("-----BEGIN") => "(certificates)",
+            value => value.unwrap_or("(hidden)"),
+        };
+        vec![self.key.clone(), value.to_owned()]
+    }
+}
+
+/// A key that klog does not know may be a misspelt password.
+fn is_secret(key: &str, value: &str) -> bool {
+    let problems = shared_properties(Role::Admin, &[(key.to_owned(), value.to_owned())]).err();
+    if problems.iter().flatten().any(|it| matches!(it, PropertyError::Unknown { .. })) {
+        return true;
+    }
+    let key = key.to_ascii_lowercase();
+    let parts =
+        ["pass", "secret", "jaas", ".config", "user.info", "token", "credential", ".key.pem"];
+    let is_place = key.ends_with(".url") || key.ends_with(".location");
+    (!is_place && (parts.iter().any(|part| key.contains(part)) || key.ends_with(".key")))
+        || ["PRIVATE KEY", "password="].iter().any(|part| value.contains(part))
+        || (value.contains("://") && value.contains('@'))
+}
+
+fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
+    let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let invalid = || format!("{} is not valid", file.display());
+    let entries = parse_properties(&decode_properties(&bytes).with_context(invalid)?);
+    let entries = entries.map_err(klog::client::Error::from).with_context(invalid)?;
+    let property = |(key, value): (String, String)| {
+        let value = (!is_secret(&key, &value)).then(|| value.trim().to_owned());
+        Property { key, value }
+    };
+    Ok(entries.into_iter().map(property).collect())
+}
+
+fn show(name: &str, format: ListFormat) -> anyhow::Result<()> {
+    let file = profile::file(name)?;
+    let mut rows = Rows::new(format);
+    properties_in(&file)?.into_iter().try_for_each(|property| rows.push(property))?;
+    rows.finish_or(|| format!("{} has no properties", file.display()))
+}
+
+#[derive(Default, Serialize)]
+struct Checked {
+    profile: String,
+    ok: bool,
+    cluster_id: Option<String>,
+    brokers: Option<usize>,
+    remark: Option<String>,
+}
+
+impl Row for Checked {
+    const HEADER: &'static [&'static str] = &["profile", "ok", "cluster_id", "brokers", "remark"];
+    const NUMBERS: &'static [&'static str] = &["brokers"];
+
+    fn cells(&self) -> Vec<String> {
+        let ok = if self.ok { "yes" } else { "no" }.to_owned();
+        let (id, brokers) = (or_dash(&self.cluster_id), or_dash(&self.brokers));
+        vec![self.profile.clone(), ok, id, brokers, or_dash(&self.remark)]
+    }
+
+    fn is_bad(&self) -> bool {
+        !self.ok
+    }
+}
+
+async fn check(names: Vec<String>, timeout: Duration, format: ListFormat) -> anyhow::Result<()> {
+    names.iter().try_for_each(|name| profile::file(name).map(drop))?;
+    let names = if names.is_empty() { all_names() } else { names };
+    let (mut rows, mut failures) = (Rows::new(format), Failures::default());
+    for name in names {
+        let mut row = Checked { profile: name.clone(), ..Checked::default() };
+        match try_profile(&mut row, timeout).await {
+            Ok(()) => row.ok = true,
+            Err(error) => {
+                row.remark = Some(error.root_cause().to_string());
+                failures.add(error.context(anyhow!("profile {name} does not work")));
+            }
+        }
+        rows.push(row)?;
+    }
+    rows.finish_or(no_profiles)?;
+    failures.finish()
+}
+
+async fn try_profile(row: &mut Checked, timeout: Duration) -> anyhow::Result<()> {
+    let (file, config) = (profile::file(&row.profile)?, config_of(&row.profile, timeout)?);
+    let is_shared = std::fs::metadata(&file).is_ok_and(|it| it.permissions().mode() & 0o044 != 0);
+    if is_shared && properties_in(&file)?.iter().any(|property| property.value.is_none()) {
+        row.remark = Some(format!("others may read its secrets: chmod 600 {}", quoted(&file)));
+    }
+    if config.bootstrap.is_empty() {
+        row.remark.get_or_insert_with(|| "not tried: it names no servers, and needs -b".to_owned());
+        return Ok(());
+    }
+    let cluster =
+        Admin::new(&connect(config, None).await?).describe_cluster().await.map_err(explain)?;
+    (row.cluster_id, row.brokers) = (Some(cluster.cluster_id), Some(cluster.brokers.len()));
+    Ok(())
+}
