@@ -8,6 +8,7 @@ mod bad_input;
 mod clients;
 mod cluster;
 mod cost;
+mod debian;
 mod fuzz;
 mod groups;
 mod memory;
