@@ -9,7 +9,7 @@ use klog::base::{TopicId, TopicName};
 use serde::Serialize;
 
 use super::Args;
-use super::failure::{Transient, note_once};
+use super::failure::{Transient, is_outage, note_once};
 use super::report::Report;
 use super::sides::{self, Access, Place, Source, Target};
 use super::topic::{Piece, Positions, Topic, named};
@@ -74,7 +74,13 @@ struct Mirror<'a> {
 }
 
 pub async fn run(args: &Args, report: &mut Report) -> anyhow::Result<()> {
-    let (from, to) = sides::connect(args).await?;
+    let (from, to) = loop {
+        match sides::connect(args).await {
+            // Each attempt has waited for the brokers, and has said so.
+            Err(error) if args.follow && is_outage(&error) => tokio::time::sleep(WAIT).await,
+            connected => break connected?,
+        }
+    };
     let mut mirror = Mirror { args, report, retries: Retries::new(args), target_ids: [].into() };
     while let Err(error) = mirror.attempt(&from, &to).await {
         mirror.retries.on_failure(error).await?;

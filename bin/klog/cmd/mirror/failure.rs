@@ -2,7 +2,7 @@
 
 use anyhow::anyhow;
 use klog::base::{ErrorCode, TopicName, with_causes};
-use klog::client::ClientError;
+use klog::client::{ClientError, ConnectionError};
 
 use crate::connect::explain;
 use crate::exit::advise;
@@ -23,6 +23,17 @@ pub fn failed(what: impl Into<String>) -> impl FnOnce(ClientError) -> anyhow::Er
         true => transient(format!("{}: {}", what.into(), with_causes(&error))),
         false => explain(error).context(what.into()),
     }
+}
+
+/// Whether a connection has failed because a broker is down, and not because of its protocol, the
+/// login or an unknown name.
+pub fn is_outage(error: &anyhow::Error) -> bool {
+    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<ConnectionError>());
+    causes.any(|cause| {
+        !matches!(cause, ConnectionError::Foreign { .. } | ConnectionError::Resolve { .. })
+            && cause.retriable()
+            && cause.security().is_none()
+    })
 }
 
 /// The error code of a response as an error of the client.

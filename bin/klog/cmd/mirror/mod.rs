@@ -106,6 +106,8 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    // With huge pages, each buffer of a round occupies a multiple of 2 MiB.
+    crate::disable_huge_pages();
     let shows_progress = logging::wants_progress(log);
     if args.verify {
         return admin_args::run(log, verify::run(&args, shows_progress));

@@ -9,7 +9,7 @@ use klog::record::Batch;
 use crate::cluster::Partition;
 
 /// The bytes of one read from the source. A few such rounds are in memory at a time.
-pub const ROUND_BYTES: usize = 6 << 20;
+pub const ROUND_BYTES: usize = 4 << 20;
 
 /// A topic of the source.
 #[derive(Clone, Debug)]
