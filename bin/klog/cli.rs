@@ -10,9 +10,10 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
-    acls, cluster, completions, consume, dump_segment, groups, help, man, perf_test, produce,
-    quotas, serve, simulate, tokens, topics, transactions, users,
+    acls, apply, cluster, completions, consume, doctor, dump_segment, export, groups, help, man,
+    perf_test, produce, quotas, serve, simulate, tokens, top, topics, transactions, users,
 };
+use crate::cmd::{apply, doctor, export, init, mirror, profiles, top};
 use crate::exit::{self, Hint as _, Kind, usage};
 use crate::logging::{self, Color, LogArgs, set_color};
 use crate::output::message;
@@ -59,10 +60,13 @@ enum Command {
     Users(users::Args),
     Tokens(tokens::Args),
     Quotas(quotas::Args),
-    Doctor(crate::cmd::doctor::Args),
-    Top(crate::cmd::top::Args),
-    Export(crate::cmd::export::Args),
-    Apply(crate::cmd::apply::Args),
+    Doctor(doctor::Args),
+    Top(top::Args),
+    Export(export::Args),
+    Apply(apply::Args),
+    Mirror(mirror::Args),
+    Init(init::Args),
+    Profiles(profiles::Args),
     DumpSegment(dump_segment::Args),
     PerfTest(perf_test::Args),
     Simulate(simulate::Args),
@@ -101,10 +105,13 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Tokens(args) => tokens::run(args, &cli.log),
         Command::Users(args) => users::run(args, &cli.log),
         Command::Quotas(args) => quotas::run(args, &cli.log),
-        Command::Doctor(args) => crate::cmd::doctor::run(args, &cli.log),
-        Command::Top(args) => crate::cmd::top::run(args, &cli.log),
-        Command::Export(args) => crate::cmd::export::run(args, &cli.log),
-        Command::Apply(args) => crate::cmd::apply::run(args, &cli.log),
+        Command::Doctor(args) => doctor::run(args, &cli.log),
+        Command::Top(args) => top::run(args, &cli.log),
+        Command::Export(args) => export::run(args, &cli.log),
+        Command::Apply(args) => apply::run(args, &cli.log),
+        Command::Mirror(args) => mirror::run(args, &cli.log),
+        Command::Init(args) => init::run(&args),
+        Command::Profiles(args) => profiles::run(args, &cli.log),
         Command::DumpSegment(args) => dump_segment::run(args, &cli.log),
         Command::PerfTest(args) => perf_test::run(args, &cli.log),
         Command::Simulate(args) => simulate::run(args, &cli.log),

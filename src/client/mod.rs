@@ -27,6 +27,7 @@ mod admin;
 pub mod assignor;
 mod cluster;
 mod config;
+mod connections;
 mod consumer;
 mod coordinator;
 mod decode;

@@ -41,7 +41,7 @@ use crate::base::millis;
 use crate::config::Topology;
 use crate::net::{ConnectionSettings, ListenerName};
 use crate::partition::{ControllerRequests, DamagedSegment, Partition, Storage};
-use crate::quorum::{ControllerLink, Memory, MetadataStore};
+use crate::quorum::{ControllerLink, Memory};
 
 /// The longest wait until the controller has moved this broker's leaders away, as in Kafka.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(300);

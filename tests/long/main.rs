@@ -4,6 +4,7 @@
 mod failover;
 mod lost_machine;
 mod matrix;
+mod mirror;
 mod mixed;
 mod noisy_neighbours;
 mod operators;

@@ -160,7 +160,7 @@ fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> a
         true => {
             let hint = format!(
                 "a member has joined: `klog groups describe {word} --members` shows it",
-                word = quoted(&*group)
+                word = quoted(group)
             );
             advise(error, hint)
         }

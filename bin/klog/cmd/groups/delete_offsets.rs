@@ -53,7 +53,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             let error = anyhow::anyhow!("group {group} has no committed offsets of topic {topic}");
             outcome.failed(advise(
                 error,
-                format!("`klog groups describe {word}` shows all", word = quoted(&*group)),
+                format!("`klog groups describe {word}` shows all", word = quoted(group)),
             ));
         }
     }
@@ -95,7 +95,7 @@ fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> a
         true => {
             let hint = format!(
                 "stop the members that read {topic} first: `klog groups describe {word} --members`",
-                word = quoted(&*group)
+                word = quoted(group)
             );
             advise(error, hint)
         }
