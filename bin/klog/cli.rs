@@ -10,10 +10,10 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
-    acls, apply, cluster, completions, consume, doctor, dump_segment, export, groups, help, man,
-    perf_test, produce, quotas, serve, simulate, tokens, top, topics, transactions, users,
+    acls, apply, cluster, completions, consume, doctor, dump_segment, export, groups, help, init,
+    man, mirror, perf_test, produce, profiles, quotas, serve, simulate, tokens, top, topics,
+    transactions, users,
 };
-use crate::cmd::{apply, doctor, export, init, mirror, profiles, top};
 use crate::exit::{self, Hint as _, Kind, usage};
 use crate::logging::{self, Color, LogArgs, set_color};
 use crate::output::message;

@@ -14,7 +14,6 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
-use klog::base::host_port;
 
 pub use self::moves::resize;
 

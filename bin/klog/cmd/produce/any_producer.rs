@@ -106,7 +106,7 @@ fn not_committed(id: &str, error: TransactionError) -> anyhow::Error {
         let error = explain(error).context("the transaction may or may not be committed");
         return advise(
             error,
-            format!("`klog transactions describe {word}` shows its state", word = quoted(&*id)),
+            format!("`klog transactions describe {word}` shows its state", word = quoted(id)),
         );
     }
     explain(error).context("the transaction is not committed")
