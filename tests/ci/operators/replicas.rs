@@ -22,7 +22,7 @@ fn restored_snapshot_does_not_lead() {
     for node in [restored, first] {
         nodes.start_peer(node);
     }
-    nodes.until_listening(restored);
+    nodes.until_logged(restored, "is a copy");
     nodes.start_peer(leader);
     (1..=3).for_each(|node| nodes.until_listening(node));
     nodes.assert_healed(&[1, 2, 3]);

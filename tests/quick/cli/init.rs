@@ -4,6 +4,7 @@ use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 
+use harness::checkout;
 use harness::mirror::{Guarded, QUICK, assert_fails, command, json_lines, klog_in};
 use harness::process::Running;
 use harness::wait::{PATIENCE, until};
@@ -19,14 +20,17 @@ fn four_commands_start_three_secured_nodes() {
         |port: u16| [0, 1000, 2000].iter().all(|up| TcpListener::bind((&*host, port + up)).is_ok());
     let ports = (7100..7900).filter(|port| is_free(*port)).take(3);
     let peers: Vec<String> = ports.map(|port| format!("{host}:{port}")).collect();
-    klog(&format!("init --peers {} --to lab --name admin", peers.join(","))).output();
+    let page = fs::read_to_string(checkout::root().join("docs/setup.md")).expect("the page");
+    let page = page.replace("localhost:9092,localhost:9093,localhost:9094", &peers.join(","));
+    let commands = page.lines().filter_map(|line| line.strip_prefix("klog ")).collect::<Vec<_>>();
+    klog(&format!("{} --name admin", commands[0])).output();
     // Renewed certificates work like the first ones.
     let old = fs::read(home.path().join("lab/node1/node.pem")).expect("a certificate");
     klog(&format!("init --peers {} --to lab --renew", peers[0])).output();
     assert_ne!(fs::read(home.path().join("lab/node1/node.pem")).expect("a certificate"), old);
 
     let nodes = [1, 2, 3].map(|node| {
-        let mut serve = command(&format!("serve --config lab/node{node}/klog.yaml"));
+        let mut serve = command(commands[node].trim_end_matches(" &"));
         serve.args(QUICK.map(|(key, value)| format!("--set={key}={value}")));
         Running::start(serve.current_dir(home.path()), b"")
     });

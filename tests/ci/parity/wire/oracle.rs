@@ -69,7 +69,8 @@ fn messages_survive_a_trip_through_another_implementation() {
     let mut rng = Rng::seeded();
     let mut compared = 0;
     for message in message_types() {
-        let key = ApiKey::try_from(message.api.key).unwrap();
+        // The other implementation lacks the newest APIs.
+        let Ok(key) = ApiKey::try_from(message.api.key) else { continue };
         let theirs = key.valid_versions();
         for version in message.versions().filter(|v| (theirs.min..=theirs.max).contains(v)) {
             let rounds = (0..ROUNDS).filter(|_| check(&message, key, version, &mut rng)).count();
