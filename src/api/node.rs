@@ -130,7 +130,7 @@ impl Node {
         let groups_loaded = self.groups.follow_leadership();
         self.transactions.follow_leadership(&self.groups, groups_loaded);
         // On a single node, the deletion itself waits for this.
-        if self.cluster.is_some() && changes.has_deleted_topics {
+        if self.cluster.is_some() && changes.has_deleted_topics || changes.has_changed_trash {
             self.groups.remove_deleted_topics_now();
         }
     }

@@ -52,12 +52,12 @@ mod subscription;
 pub use admin::{
     ActiveProducer, Admin, BatchChecksum, BrokerInfo, ClientQuota, ClusterDescription,
     ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource, CreatedTopic,
-    DelegationToken, FeatureDowngrade, FeatureUpdate, Features, FencedProducer, FirstRecord,
-    GroupDescription, GroupListing, GroupMember, GroupState, GroupType, ListedOffset, LogDir,
-    LogDirPartition, MemberAssignment, NewTopic, OffsetRange, OffsetSpec, OpenTransaction,
+    DelegationToken, DeletedTopic, FeatureDowngrade, FeatureUpdate, Features, FencedProducer,
+    FirstRecord, GroupDescription, GroupListing, GroupMember, GroupState, GroupType, ListedOffset,
+    LogDir, LogDirPartition, MemberAssignment, NewTopic, OffsetRange, OffsetSpec, OpenTransaction,
     PartitionDescription, QuorumDescription, QuorumEndpoint, QuorumReplica, Reassignment,
     RegisteredBroker, ReplicaBatches, ReplicaMove, ScramUser, TopicDescription, TopicListing,
-    TransactionDescription, TransactionFilter, TransactionListing, TransactionState,
+    TransactionDescription, TransactionFilter, TransactionListing, TransactionState, Trash,
 };
 pub use assignor::Assignor;
 pub use config::{

@@ -128,6 +128,8 @@ broker_config! {
         "The speed of the background check of data from before the last start, in bytes per second. With 0, klog checks data only when a client fetches it.";
     "klog.sendfile", Boolean, "true", sendfile: bool, |v| boolean(v)?,
         "Sends fetched batches from the file to the socket with `sendfile`, without copying them into a buffer.";
+    "klog.topic.trash.ms", Long, "3600000" " (1 hour)", trash_ms: i64, |v| number(v, 0, LONG)?,
+        "How long `klog topics undelete` can bring a deleted topic back, in ms. If `file.delete.delay.ms` or `log.segment.delete.delay.ms` is set, that delay applies. In a cluster, the value of the active controller counts.";
     "klog.zookeeper.projection", Boolean, "false", zookeeper_projection: bool, |v| boolean(v)?,
         "Keeps the znodes of brokers, controller, topics and partition states in `zookeeper.connect` up to date, for tools that still read them there.";
     "leader.imbalance.check.interval.seconds", Long, "300" [Cluster], imbalance_check_s: i64, |v| number(v, 1, LONG)?,

@@ -108,6 +108,8 @@ fn strip_dir_suffix(name: &str) -> (&str, Option<&'static str>) {
     for suffix in ["delete", "stray", "future"] {
         let before = name.strip_suffix(suffix).and_then(|name| name.strip_suffix('-'));
         let Some((named, id)) = before.and_then(|name| name.rsplit_once('.')) else { continue };
+        // In the trash, offsets follow the id.
+        let id = id.split('_').next().unwrap_or(id);
         if id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return (named, Some(suffix));
         }

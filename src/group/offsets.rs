@@ -113,6 +113,23 @@ impl CommittedOffsets {
         removed.into_iter().collect()
     }
 
+    /// The offsets that have to change their topic, each with its new partition. `new_name` gets a
+    /// topic's name, and its id if that is known.
+    pub fn moves(
+        &self,
+        new_name: impl Fn(&TopicName, Option<TopicId>) -> Option<TopicName>,
+    ) -> Vec<(TopicPartition, TopicPartition, CommittedOffset)> {
+        let moved = self.iter().filter_map(|(from, offset)| {
+            let topic = new_name(&from.topic, self.topics.get(&from.topic).copied())?;
+            Some((
+                from.clone(),
+                TopicPartition { topic, partition: from.partition },
+                offset.clone(),
+            ))
+        });
+        moved.collect()
+    }
+
     /// Remembers the id of the topic that the next offsets belong to.
     pub fn note_topic(&mut self, name: &TopicName, id: TopicId) {
         if self.topics.get(name) != Some(&id) {

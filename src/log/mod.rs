@@ -65,9 +65,9 @@ pub use compaction::{
 };
 pub use deletion::{Deletion, DeletionReason};
 pub use dir::{
-    DirMetrics, FutureFolder, LogDir, MetaProperties, MetaPropertiesFile, PartitionFolder,
-    RESERVED_BYTES, SpaceReserve, partition_of, read_meta_properties, topic_id_in,
-    write_meta_properties,
+    DirMetrics, FutureFolder, LogDir, LogOffsets, MetaProperties, MetaPropertiesFile,
+    PartitionFolder, RESERVED_BYTES, SpaceReserve, TrashFolder, partition_of, read_meta_properties,
+    topic_id_in, write_meta_properties,
 };
 pub use error::{AppendError, Damage, LogDirError, OpenError, ReadError, StorageError};
 pub use file_cache::FileCache;

@@ -47,6 +47,15 @@ impl OffsetCheckpoint {
         Ok(())
     }
 
+    /// Sets the offsets of some partitions, durably.
+    pub fn extend(
+        &mut self,
+        disk: &dyn Disk,
+        offsets: impl Iterator<Item = (TopicPartition, Offset)>,
+    ) -> Result<(), StorageError> {
+        self.write(disk, self.offsets.clone().into_iter().chain(offsets).collect())
+    }
+
     /// Lowers the offset of a partition to `most`, durably, if it is higher.
     ///
     /// # Errors

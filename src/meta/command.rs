@@ -12,6 +12,7 @@ use super::features::{FeatureChange, update_features};
 use super::records::cluster::ProducerIdsRecord;
 use super::records::nodes::RegisterBrokerRecord;
 use super::topics::{self, MorePartitions, NewTopic};
+use super::trash::{TrashCommand, TrashTime};
 use super::{Image, MetadataRecord, brokers};
 use crate::auth::Acl;
 use crate::base::{ErrorCode, TopicId};
@@ -24,7 +25,9 @@ pub enum Command {
     /// Creates topics, each with a new random id. A refused topic does not affect the others.
     CreateTopics { topics: Vec<(NewTopic, TopicId)>, dirs: Vec<DirLoad> },
     /// Deletes topics. A refused topic does not affect the others.
-    DeleteTopics { ids: Vec<TopicId> },
+    DeleteTopics { ids: Vec<TopicId>, trash: TrashTime },
+    /// Restores or removes deleted topics.
+    Trash(TrashCommand),
     /// Adds partitions to different topics. A refused topic does not affect the others.
     CreatePartitions { topics: Vec<MorePartitions>, dirs: Vec<DirLoad> },
     /// Sets and unsets configs of one resource. `replace` unsets the configs that are not named.
@@ -132,7 +135,10 @@ impl Command {
             Command::CreateTopics { topics: new, dirs } => {
                 topics::create_topics(image, new, dirs).map(topics)
             }
-            Command::DeleteTopics { ids } => Ok(topics(topics::delete_topics(image, ids))),
+            Command::DeleteTopics { ids, trash } => {
+                Ok(topics(topics::delete_topics(image, ids, *trash)))
+            }
+            Command::Trash(command) => command.decide(image).map(done),
             Command::CreatePartitions { topics: more, dirs } => {
                 topics::create_partitions(image, more, dirs).map(topics)
             }

@@ -114,13 +114,16 @@ pub(super) fn update_features(
 }
 
 /// A registered node that does not support a feature's level, and the levels that it supports.
-fn node_without(image: &Image, name: &str, level: i16) -> Option<(String, (i16, i16))> {
+pub(super) fn node_without(image: &Image, name: &str, level: i16) -> Option<(String, (i16, i16))> {
     let brokers = image.brokers().map(|broker| {
         let claimed = broker.features.iter().find(|feature| *feature.name == *name);
         let range = claimed.map(|it| (it.min_supported_version, it.max_supported_version));
         (format!("broker {}", broker.broker_id), range.unwrap_or_default())
     });
-    let controllers = image.controllers().map(|controller| {
+    // A node with both roles is one program.
+    let only_controllers =
+        image.controllers().filter(|it| image.broker(it.controller_id).is_none());
+    let controllers = only_controllers.map(|controller| {
         let claimed = controller.features.iter().find(|feature| *feature.name == *name);
         let range = claimed.map(|it| (it.min_supported_version, it.max_supported_version));
         (format!("controller {}", controller.controller_id), range.unwrap_or_default())

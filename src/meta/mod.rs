@@ -35,6 +35,7 @@ mod tokens;
 mod topic_changes;
 mod topics;
 mod transition;
+mod trash;
 mod users;
 
 pub use acls::AclCommand;
@@ -59,6 +60,7 @@ pub use tokens::{NewToken, TokenChange, TokenRules, is_expired as is_token_expir
 pub use topic_changes::TopicChanges;
 pub use topics::{MAX_NEW_PARTITIONS, MorePartitions, NewTopic};
 pub use transition::{UNCLEAN_ELECTIONS, allows_unclean};
+pub use trash::{TrashCommand, TrashTime, Trashed};
 pub use users::scram_record;
 
 /// The metadata.version of a new cluster: Kafka 4.4's.
@@ -89,7 +91,14 @@ pub const FEATURES: [(&str, i16, i16); 4] = [
     (min_isr::ELR_FEATURE, 0, 1),
 ];
 
-/// The features that a broker of a cluster claims. A cluster that uses another one refuses klog. The
+/// The features that a node of a cluster supports. A cluster that uses another one refuses klog. The
 /// last two concern only the controllers, and a broker reads their records.
 pub const BROKER_FEATURES: [(&str, i16, i16); 5] =
     [FEATURES[0], FEATURES[1], FEATURES[2], FEATURES[3], ("kraft.version", 0, 1)];
+
+/// The features in a node's registration: those above, and one that tells klog from Apache Kafka.
+pub const CLAIMED_FEATURES: [(&str, i16, i16); BROKER_FEATURES.len() + 1] = {
+    let mut all = [(trash::TRASH_FEATURE, 0, 1); _];
+    all.split_at_mut(BROKER_FEATURES.len()).0.copy_from_slice(&BROKER_FEATURES);
+    all
+};

@@ -5,6 +5,8 @@ use super::records::topics::PartitionChangeRecord;
 use super::*;
 use crate::base::{ErrorCode, TopicId};
 
+const NO_TRASH: TrashTime = TrashTime { now: crate::base::Millis(0), ms: 0 };
+
 fn id(byte: u8) -> TopicId {
     TopicId([byte; 16])
 }
@@ -38,7 +40,7 @@ fn create_topic(
 }
 
 fn delete_topic(image: &Image, id: TopicId) -> Result<Vec<MetadataRecord>, Refused> {
-    decide_one(image, &Command::DeleteTopics { ids: vec![id] })
+    decide_one(image, &Command::DeleteTopics { ids: vec![id], trash: NO_TRASH })
 }
 
 fn create_partitions(
@@ -316,7 +318,7 @@ fn each_topic_of_a_request_is_created_or_refused_alone() {
     assert_eq!(codes, [None, Some(collides), None, Some(exists), None]);
     apply(&mut image, &records);
     assert_eq!(image.topics().len(), 3);
-    let command = Command::DeleteTopics { ids: vec![id(1), id(4), id(5)] };
+    let command = Command::DeleteTopics { ids: vec![id(1), id(4), id(5)], trash: NO_TRASH };
     let (answer, records) = command.decide(&image).unwrap();
     assert_eq!(answer.topics().iter().map(Result::is_ok).collect::<Vec<_>>(), [true, false, true]);
     apply(&mut image, &records);

@@ -14,6 +14,7 @@ pub struct TopicChanges {
     pub deleted: Vec<Arc<Topic>>,
     /// New topics, and topics whose partitions or configs changed, as in the newer image.
     pub changed: Vec<Arc<Topic>>,
+    pub has_changed_trash: bool,
 }
 
 impl Image {
@@ -35,17 +36,23 @@ impl Image {
                 DiffItem::Remove(_, topic) => deleted.push(topic.clone()),
             }
         }
+        let mut has_changed_trash = false;
         for item in before.configs.diff(&self.configs) {
             let (DiffItem::Add(resource, _)
             | DiffItem::Update { new: (resource, _), .. }
             | DiffItem::Remove(resource, _)) = item;
+            has_changed_trash |= super::trash::id_in(resource).is_some();
             if resource.kind == ResourceKind::Topic as i8
                 && let Some((name, topic)) = self.topics.get_key_value(resource.name.as_str())
             {
                 changed.insert(name, topic);
             }
         }
-        TopicChanges { deleted, changed: changed.into_values().cloned().collect() }
+        TopicChanges {
+            deleted,
+            changed: changed.into_values().cloned().collect(),
+            has_changed_trash,
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use super::image::{ConfigResource, Image, config_record};
 use super::placement::Placement;
 use super::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
 use super::registrations::is_active;
+use super::trash::{self, TrashTime};
 use crate::base::{ErrorCode, TopicId, TopicName};
 
 /// The most partitions that one request may create, as in Kafka. More are a mistake or an attack.
@@ -191,11 +192,12 @@ pub(super) fn check_replicas(image: &Image, replicas: &[i32], width: usize) -> R
     }
 }
 
-/// Deletes topics.
-pub(super) fn delete_topics(image: &Image, ids: &[TopicId]) -> Decided {
+/// Deletes topics, and puts them into the trash.
+pub(super) fn delete_topics(image: &Image, ids: &[TopicId], time: TrashTime) -> Decided {
     let mut records = Vec::new();
     let mut delete = |id: &TopicId| match image.topic_by_id(*id) {
-        Some(_) => {
+        Some(topic) => {
+            records.extend(trash::put(image, topic, time));
             records.push(RemoveTopicRecord { topic_id: *id, ..Default::default() }.into());
             Ok(*id)
         }

@@ -7,7 +7,7 @@ use bytestring::ByteString;
 
 use crate::base::TopicId;
 use crate::config::Listener as Address;
-use crate::meta::{BROKER_FEATURES, RESERVATION_RACK};
+use crate::meta::{CLAIMED_FEATURES, RESERVATION_RACK};
 use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
 use crate::os::Os;
 use crate::wire::broker_registration::{BrokerRegistrationRequest, Listener};
@@ -156,7 +156,7 @@ impl JoinableCluster {
             cluster_id: self.cluster_id.clone(),
             incarnation_id: TopicId(os.random_id()),
             listeners: self.links.listeners.iter().map(listener).collect(),
-            features: BROKER_FEATURES.map(Into::into).into(),
+            features: CLAIMED_FEATURES.map(Into::into).into(),
             rack: Some(marker.as_str().into()),
             log_dirs: vec![TopicId(os.random_id())],
             ..Default::default()

@@ -16,7 +16,7 @@ use crate::api::node::Node;
 use crate::api::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use crate::auth::CLUSTER_NAME;
 use crate::base::{ErrorCode, TopicId};
-use crate::meta::{Command, Image, Refused, Topic};
+use crate::meta::{Command, Image, Refused, Topic, TrashTime};
 use crate::server::Reply;
 use crate::wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,
@@ -81,7 +81,8 @@ async fn delete(
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-    let outcomes = node.store.submit(Command::DeleteTopics { ids }).await?.topics();
+    let trash = TrashTime::of(&node.config, &node.image(), node.now());
+    let outcomes = node.store.submit(Command::DeleteTopics { ids, trash }).await?.topics();
     node.apply_metadata().await;
     node.groups.remove_offsets_of_deleted_topics().await;
     Ok(outcomes)

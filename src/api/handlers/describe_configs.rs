@@ -10,6 +10,7 @@ use super::common::config_entries::{
     BROKER, BROKER_LOGGER, ConfigEntry, TOPIC, broker_entries, check_broker, check_group,
     dynamic_defaults, group_entries, topic_entries,
 };
+use super::common::trash;
 use crate::api::dispatch::Call;
 use crate::api::node::Node;
 use crate::base::ErrorCode;
@@ -59,7 +60,10 @@ fn describe(
     configs.retain(|config| asked(&config.name));
     let names = resource.configuration_keys.as_deref().unwrap_or_default();
     if is_broker && names.iter().any(|key| **key == *KLOG_VERSION) {
-        configs.push(klog_version());
+        configs.push(read_only((KLOG_VERSION.into(), env!("CARGO_PKG_VERSION").into())));
+    }
+    if is_broker && names.iter().any(|key| **key == *trash::TRASH_KEY) {
+        configs.extend(trash::list(node).into_iter().map(read_only));
     }
     for config in &mut configs {
         if !request.include_synonyms {
@@ -124,14 +128,13 @@ fn logger((name, level, _): (&'static str, &'static str, bool)) -> DescribeConfi
     }
 }
 
-fn klog_version() -> DescribeConfigsResourceResult {
+fn read_only((name, value): (String, String)) -> DescribeConfigsResourceResult {
     DescribeConfigsResourceResult {
-        name: KLOG_VERSION.into(),
-        value: Some(env!("CARGO_PKG_VERSION").into()),
+        name: name.into(),
+        value: Some(value.into()),
         read_only: true,
         config_source: DEFAULT,
         config_type: Kind::String as i8,
-        documentation: Some("The version of klog that this broker runs.".into()),
         ..Default::default()
     }
 }

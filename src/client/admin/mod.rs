@@ -24,6 +24,7 @@ mod tokens;
 mod topic_defaults;
 mod topics;
 mod transactions;
+mod trash;
 mod users;
 
 use std::time::Duration;
@@ -47,6 +48,7 @@ pub use transactions::{
     FencedProducer, OpenTransaction, TransactionDescription, TransactionFilter, TransactionListing,
     TransactionState,
 };
+pub use trash::{DeletedTopic, Trash};
 pub use users::ScramUser;
 
 use tokio::time::Instant;

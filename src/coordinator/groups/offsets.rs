@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
+use super::deleted_topics::hidden_topic;
 use super::store::AppendedRecords;
 use super::{CoordinatedGroup, GroupCoordinator, GroupPartition, SharedGroup};
 use crate::base::{ErrorCode, PartitionIndex, TopicPartition};
@@ -64,7 +65,8 @@ impl CommittedInGroup {
         let Some(coordinated) = self.group.as_ref().map(|found| found.lock()) else {
             return Vec::new();
         };
-        let offsets = coordinated.offsets.iter();
+        let offsets =
+            coordinated.offsets.iter().filter(|(it, _)| hidden_topic(&it.topic).is_none());
         offsets.map(|(partition, offset)| (partition.clone(), Some(offset.clone()))).collect()
     }
 

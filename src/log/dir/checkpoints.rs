@@ -6,6 +6,7 @@ use std::path::Path;
 
 use parking_lot::Mutex;
 
+use super::LogOffsets;
 use crate::base::{Offset, TopicPartition};
 use crate::log::checkpoint_file::{self, Checkpoint, PartitionOffsets};
 use crate::log::compaction::CleanerCheckpoint;
@@ -22,6 +23,8 @@ pub struct DirCheckpoints {
     points: Option<PartitionOffsets>,
     starts: PartitionOffsets,
     pub cleaned: CleanerCheckpoint,
+    /// The logs that came back from the trash since the start.
+    restored: Mutex<BTreeMap<TopicPartition, LogOffsets>>,
     state: Mutex<State>,
 }
 
@@ -76,7 +79,7 @@ impl DirCheckpoints {
         };
         let cleaned = CleanerCheckpoint::load(disk, folder)?;
         let state = Mutex::new(state);
-        Ok(DirCheckpoints { points, starts, cleaned, state })
+        Ok(DirCheckpoints { points, starts, cleaned, restored: Mutex::default(), state })
     }
 
     /// Whether the recovery points are known.
@@ -86,6 +89,9 @@ impl DirCheckpoints {
 
     /// The recovery point, if known, and the log start offset.
     pub fn of(&self, partition: &TopicPartition) -> (Option<Offset>, Offset) {
+        if let Some(offsets) = self.restored.lock().get(partition) {
+            return (Some(offsets.recovery_point), offsets.start);
+        }
         let at = |offsets: &PartitionOffsets| offsets.get(partition).copied().unwrap_or_default();
         (self.points.as_ref().map(at), at(&self.starts))
     }
@@ -97,6 +103,35 @@ impl DirCheckpoints {
         state.starts.remove(disk, partition)?;
         state.truncated.remove(partition);
         self.cleaned.begin(disk, partition)
+    }
+
+    /// Adds the entries of logs that come back from the trash, durably.
+    pub fn restore<'a>(
+        &self,
+        disk: &dyn Disk,
+        logs: impl Iterator<Item = (&'a TopicPartition, LogOffsets)> + Clone,
+    ) -> Result<(), StorageError> {
+        let mut state = self.state.lock();
+        state.starts.extend(disk, logs.clone().map(|(id, it)| (id.clone(), it.start)))?;
+        if self.has_points() {
+            state
+                .points
+                .extend(disk, logs.clone().map(|(id, it)| (id.clone(), it.recovery_point)))?;
+        }
+        for (partition, offsets) in logs {
+            self.cleaned.begin(disk, partition)?;
+            if offsets.cleaned > Offset::ZERO {
+                self.cleaned.set(disk, partition, offsets.cleaned)?;
+            }
+            state.truncated.remove(partition);
+            state.present.insert(partition.clone());
+            self.restored.lock().insert(partition.clone(), offsets);
+        }
+        Ok(())
+    }
+
+    pub fn is_restored(&self, partition: &TopicPartition) -> bool {
+        self.restored.lock().contains_key(partition)
     }
 
     /// Lowers the entries of a log that will be truncated to `end`, durably.
@@ -136,6 +171,7 @@ impl DirCheckpoints {
     pub fn forget(&self, partition: &TopicPartition) {
         let mut state = self.state.lock();
         state.present.remove(partition);
+        self.restored.lock().remove(partition);
         if self.points.as_ref().is_some_and(|points| points.contains_key(partition)) {
             state.deleted.insert(partition.clone());
         }

@@ -9,6 +9,7 @@ mod metrics;
 mod partition_folder;
 mod space_reserve;
 mod strays;
+mod trash_folder;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -36,6 +37,7 @@ pub use metrics::DirMetrics;
 use partition_folder::{create_durably, has_segment, partitions_in};
 pub use partition_folder::{partition_of, topic_id_in};
 pub use space_reserve::{RESERVED_BYTES, SpaceReserve};
+pub use trash_folder::{LogOffsets, TrashFolder};
 
 /// The folder of a partition in a log directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -241,19 +243,23 @@ impl LogDir {
         }
     }
 
+    pub fn has_folder(&self, partition: &TopicPartition) -> bool {
+        self.os.disk.list(&self.folder.join(partition.to_string())).is_ok()
+    }
+
     /// The partitions that have a folder here, according to the folders' names.
     pub fn names(&self) -> Result<Vec<TopicPartition>, StorageError> {
         partitions_in(&*self.os.disk, &self.folder)
     }
 
     /// The partitions that have a folder here, with their topic ids. Removes the folders of deleted
-    /// partitions.
+    /// partitions, except those in the trash.
     pub fn partitions(&self) -> Result<Vec<PartitionFolder>, StorageError> {
         let disk = &*self.os.disk;
         let mut found = Vec::new();
         for entry in disk.list(&self.folder).map_err(StorageError::at("list", &self.folder))? {
             let path = self.folder.join(&entry.name);
-            if !entry.is_dir {
+            if !entry.is_dir || TrashFolder::parse(path.clone()).is_some() {
                 continue;
             }
             if let Some(deleted) = entry.name.strip_suffix(DELETE_DIR_SUFFIX) {
@@ -333,12 +339,14 @@ impl LogDir {
             let folder = self.folder.join(folder);
             let named = self.name(&folder, topic_id)?;
             let (recovery_point, log_start) = known(named != FolderState::Existing)?;
+            // A log went into the trash without being closed.
+            let is_as_found = !self.checkpoints.is_restored(partition);
             let recovery = RecoveryStart {
                 recovery_point,
                 log_start,
-                clean: self.clean,
+                clean: self.clean && is_as_found,
                 is_new: named == FolderState::Created && recovery_point == Some(Offset::ZERO),
-                synced: self.synced.load(Ordering::Acquire),
+                synced: self.synced.load(Ordering::Acquire) && is_as_found,
                 fsync_failed: self.fsync_failed,
                 was_compacted: self.checkpoints.cleaned.of(partition) > Offset::ZERO,
             };
@@ -429,12 +437,10 @@ impl LogDir {
         Ok(to)
     }
 
-    /// `T-P.<uuid><suffix>`, truncated to the 255 bytes that a file name may have.
+    /// A new name for the folder of a partition.
     fn renamed(&self, partition: &TopicPartition, suffix: &str) -> String {
-        let id: String = self.os.random_id().iter().map(|byte| format!("{byte:02x}")).collect();
-        let mut name = partition.to_string();
-        name.truncate(255 - 1 - suffix.len() - id.len());
-        format!("{name}.{id}{suffix}")
+        let id = format!("{:032x}", u128::from_be_bytes(self.os.random_id()));
+        renamed(partition, &id, suffix)
     }
 
     /// Removes a folder that [`LogDir::schedule_delete`] has renamed.
@@ -466,4 +472,11 @@ impl LogDir {
         }
         Ok(())
     }
+}
+
+/// `T-P.<id><suffix>`. As in Kafka, the topic is shortened to the 255 bytes that a file name may have.
+fn renamed(partition: &TopicPartition, id: &str, suffix: &str) -> String {
+    let rest = format!("-{}.{id}{suffix}", partition.partition);
+    let topic = partition.topic.get(..255 - rest.len()).unwrap_or(&partition.topic);
+    format!("{topic}{rest}")
 }

@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 use std::path::PathBuf;
 
-use super::{LogDir, partition_of};
+use super::{LogDir, TrashFolder, partition_of};
 use crate::base::TopicPartition;
 use crate::log::error::StorageError;
 use crate::log::file_names::{DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, STRAY_DIR_SUFFIX};
@@ -31,7 +31,9 @@ impl LogDir {
     pub fn renamed_logs(&self) -> HashSet<TopicPartition> {
         let entries = self.os.disk.list(&self.folder).unwrap_or_default();
         let renamed = entries.iter().filter(|entry| {
-            entry.name.ends_with(DELETE_DIR_SUFFIX) || entry.name.ends_with(FUTURE_DIR_SUFFIX)
+            let is_in_trash = TrashFolder::parse(entry.name.as_str().into()).is_some();
+            entry.name.ends_with(DELETE_DIR_SUFFIX) && !is_in_trash
+                || entry.name.ends_with(FUTURE_DIR_SUFFIX)
         });
         renamed.filter_map(|entry| partition_of(entry.name.rsplit_once('.')?.0)).collect()
     }

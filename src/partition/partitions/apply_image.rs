@@ -1,7 +1,7 @@
 //! Applies the metadata image: opens new partitions, changes configs, and deletes the partitions of
 //! deleted topics.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -36,6 +36,7 @@ pub struct RoleChange {
 pub struct ImageChanges {
     pub roles: Vec<RoleChange>,
     pub has_deleted_topics: bool,
+    pub has_changed_trash: bool,
 }
 
 /// A topic whose partitions are being opened.
@@ -63,10 +64,18 @@ impl Partitions {
         let (image, defaults) = newest();
         let defaults_changed = *self.defaults.read() != defaults;
         *self.defaults.write() = defaults;
-        let TopicChanges { deleted, mut changed } = image.topic_changes(&applied);
+        let TopicChanges { deleted, mut changed, has_changed_trash } =
+            image.topic_changes(&applied);
         let deleted: Vec<Arc<TopicLogs>> =
             deleted.iter().filter_map(|topic| self.topic_by_id(topic.id)).collect();
-        self.delete(&deleted, now);
+        self.delete(&deleted, &image, now);
+        log_topics(
+            "deleted",
+            deleted.iter().map(|topic| (topic.name.as_str(), topic.id.to_string())),
+        );
+        if has_changed_trash {
+            self.trash_found(&image, now);
+        }
         if defaults_changed {
             changed = image.topics().cloned().collect();
         }
@@ -74,6 +83,8 @@ impl Partitions {
         let new: Vec<&Arc<Topic>> =
             changed.iter().filter(|topic| self.topic_by_id(topic.id).is_none()).collect();
         self.drop_old_checkpoints(&new);
+        let restored = new.iter().filter(|topic| self.restore(topic, &image));
+        let restored: BTreeSet<TopicId> = restored.map(|topic| topic.id).collect();
         log_unused_configs(&new, &image);
         if applied.brokers().len() > 0 {
             log_topics(
@@ -82,9 +93,9 @@ impl Partitions {
             );
         }
         self.replication.set_brokers(&image);
-        let roles = self.open(&changed, &image, &applied, now);
+        let roles = self.open(&changed, &restored, (&image, &applied), now);
         *applied = Image::clone(&image);
-        ImageChanges { roles, has_deleted_topics: !deleted.is_empty() }
+        ImageChanges { roles, has_deleted_topics: !deleted.is_empty(), has_changed_trash }
     }
 
     /// Topics with partitions that could not be opened on a full disk, apart from the changed ones.
@@ -117,8 +128,8 @@ impl Partitions {
     fn open(
         &self,
         topics: &[Arc<Topic>],
-        image: &Image,
-        before: &Image,
+        restored: &BTreeSet<TopicId>,
+        (image, before): (&Image, &Image),
         now: i64,
     ) -> Vec<RoleChange> {
         let partial: Vec<PartialTopic<'_>> =
@@ -143,7 +154,8 @@ impl Partitions {
             let slots: Vec<Slot> =
                 slots.into_iter().filter_map(|slot| slot.or_else(|| opened.next())).collect();
             let before = before.as_ref().map_or(&[][..], |before| &before.partitions);
-            if is_first_image && !Protection::Comparison.is_off() {
+            if (is_first_image || restored.contains(&topic.id)) && !Protection::Comparison.is_off()
+            {
                 let online = slots.iter().filter_map(Slot::online);
                 online.for_each(|partition| partition.replica().doubt());
             }
@@ -271,29 +283,6 @@ impl Partitions {
         PartialTopic { topic, before, config, slots }
     }
 
-    /// Deletes the replica of a partition that was moved to other brokers.
-    fn remove_replica(&self, partition: &Arc<Partition>, now: i64) {
-        let (dir, due) = self.retire(partition, now);
-        tracing::info!(partition = %partition.id, "deleted the replica: the partition was moved to other brokers");
-        self.recently_deleted.lock().insert(partition.id.topic.clone());
-        self.schedule_removal(dir, &[(partition.id.clone(), due)]);
-        partition.wake();
-    }
-
-    /// Takes a partition offline that will be deleted. Returns its directory and when to remove the
-    /// files.
-    fn retire(&self, partition: &Arc<Partition>, now: i64) -> (usize, i64) {
-        let mut log = partition.log();
-        log.take_offline();
-        partition.mark_deleted();
-        let due = now.saturating_add(log.config().file_delete_delay_ms);
-        drop(log);
-        self.give_up_move(partition);
-        let dir = self.dir_index(&partition.dir());
-        self.open_counts[dir].fetch_sub(1, Ordering::Relaxed);
-        (dir, due)
-    }
-
     fn open_one(&self, image: &Image, topic: &Topic, at: usize, config: Arc<TopicConfig>) -> Slot {
         let partition =
             TopicPartition { topic: topic.name.clone(), partition: PartitionIndex::new(at as i32) };
@@ -373,41 +362,6 @@ impl Partitions {
                 Slot::Offline(Some(dir_at))
             }
         }
-    }
-
-    fn delete(&self, topics: &[Arc<TopicLogs>], now: i64) {
-        let mut folders: HashMap<usize, Vec<(TopicPartition, i64)>> = HashMap::new();
-        let mut waiting = Vec::new();
-        for topic in topics {
-            self.by_name.write().remove(&topic.name);
-            self.by_id.write().remove(&topic.id);
-            self.recently_deleted.lock().insert(topic.name.clone());
-            for (at, slot) in topic.slots.iter().enumerate() {
-                self.disk_full.lock().remove(&(topic.id, at));
-                self.damaged.lock().remove(&(topic.id, at));
-                self.lost.lock().remove(&(topic.id, at));
-                match slot {
-                    Slot::Online(partition) => {
-                        let (dir, due) = self.retire(partition, now);
-                        folders.entry(dir).or_default().push((partition.id.clone(), due));
-                        waiting.push(partition);
-                    }
-                    Slot::Offline(Some(dir)) => {
-                        let partition = PartitionIndex::new(at as i32);
-                        let partition = TopicPartition { topic: topic.name.clone(), partition };
-                        let due = now.saturating_add(self.defaults.read().file_delete_delay_ms);
-                        folders.entry(*dir).or_default().push((partition, due));
-                    }
-                    Slot::Offline(None) | Slot::Remote => {}
-                }
-            }
-        }
-        folders.into_iter().for_each(|(dir, partitions)| self.schedule_removal(dir, &partitions));
-        waiting.iter().for_each(|partition| partition.wake());
-        log_topics(
-            "deleted",
-            topics.iter().map(|topic| (topic.name.as_str(), topic.id.to_string())),
-        );
     }
 }
 

@@ -61,6 +61,12 @@ impl HighWatermarks {
         self.missing.lock().remove(partition)
     }
 
+    /// Sets the high watermark of a log that comes back from the trash.
+    pub(super) fn restore(&self, partition: &TopicPartition, offset: Offset) {
+        self.missing.lock().remove(partition);
+        self.found.lock().insert(partition.clone(), offset);
+    }
+
     /// The stored high watermark of a partition that is opened now.
     pub fn take(&self, partition: &TopicPartition) -> Offset {
         self.found.lock().remove(partition).unwrap_or_default()

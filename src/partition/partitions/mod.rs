@@ -4,6 +4,7 @@ mod append;
 mod apply_image;
 mod checkpoints;
 mod damaged_replica;
+mod deletion;
 mod dir_assignment;
 mod folders;
 mod future_logs;
@@ -12,6 +13,7 @@ mod lost_replica;
 mod recovery_totals;
 mod replication;
 mod tiered_topic;
+mod trash;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
@@ -26,6 +28,7 @@ pub use self::high_watermarks::HighWatermarks;
 pub use self::replication::{ControllerRequests, Replication, WantedIsr};
 
 use self::recovery_totals::RecoveryTotals;
+use self::trash::Trash;
 use super::damaged_segment::DamagedSegments;
 use super::local::Partition;
 use crate::base::{TopicId, TopicName, TopicPartition};
@@ -84,6 +87,7 @@ pub struct Partitions {
     moving: Mutex<()>,
     /// Folders of deleted partitions, with the time of their removal.
     deleted_folders: Mutex<Vec<(usize, PathBuf, i64)>>,
+    trash: Mutex<Trash>,
     /// Whether a log directory could not be opened.
     is_dir_missing: bool,
     /// For each directory, whether it gets no new partitions.
@@ -126,11 +130,14 @@ impl Partitions {
         high_watermarks: Option<HighWatermarks>,
     ) -> Result<Partitions, StorageError> {
         let mut found_folders: HashMap<TopicPartition, Folders> = HashMap::new();
-        let mut found_futures = Vec::new();
+        let (mut found_futures, mut trash) = (Vec::new(), Trash::new());
         for (at, dir) in dirs.iter().enumerate() {
             dir.reserve().release();
             for PartitionFolder { partition, topic_id } in dir.partitions()? {
                 found_folders.entry(partition).or_default().push((at, topic_id));
+            }
+            for folder in dir.trash_folders()? {
+                trash.entry(folder.topic_id).or_default().push((at, folder));
             }
             found_futures.extend(dir.future_folders()?.into_iter().map(|found| (at, found)));
         }
@@ -148,6 +155,7 @@ impl Partitions {
             chosen_dirs: Mutex::default(),
             moving: Mutex::default(),
             deleted_folders: Mutex::default(),
+            trash: Mutex::new(trash),
             applied: Mutex::default(),
             disk_full: Mutex::default(),
             damaged: Mutex::default(),

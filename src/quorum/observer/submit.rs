@@ -37,6 +37,7 @@ pub async fn submit(
             Ok(Answer::Cluster(ClusterAnswer::Done))
         }
         Command::DeleteTopics { .. }
+        | Command::Trash(_)
         | Command::CreatePartitions { .. }
         | Command::AlterConfigs { .. }
         | Command::UpdateFeatures { .. }

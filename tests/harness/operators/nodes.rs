@@ -349,6 +349,6 @@ fn free_addresses() -> (String, String) {
     }
 }
 
-fn numbers(range: std::ops::Range<usize>) -> String {
+pub fn numbers(range: std::ops::Range<usize>) -> String {
     range.map(|number| format!("{number}\n")).collect()
 }

@@ -32,5 +32,6 @@ mod terminal;
 mod top;
 mod topics;
 mod transactions;
+mod undelete;
 mod usage;
 mod users;

@@ -9,7 +9,7 @@ pub struct TopicChange<'a> {
     pub topic: &'a str,
     /// `None` if the change concerns all partitions.
     pub partition: Option<i32>,
-    /// `create`, `set`, `unset`, `partitions`, `trim` or `delete`.
+    /// `create`, `set`, `unset`, `partitions`, `trim`, `delete`, `purge` or `undelete`.
     pub change: &'static str,
     /// The changed config.
     pub key: Option<&'a str>,

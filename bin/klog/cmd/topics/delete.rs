@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::TopicName;
-use klog::client::ClientError;
+use klog::base::{ErrorCode, TopicId, TopicName};
+use klog::client::{Admin, ClientError, TopicListing};
 
 use super::change::TopicChange;
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::Outcome;
+use crate::output::{Outcome, note};
 use crate::values;
 
 /// Delete topics with all their records
+///
+/// A cluster of klog nodes keeps them in its trash for a while: `klog topics undelete` brings one back.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog topics delete events
@@ -24,6 +26,9 @@ pub struct Args {
     /// Ignore topics that do not exist
     #[arg(long)]
     if_exists: bool,
+    /// Remove the records at once, and also those of these topics in the trash
+    #[arg(long)]
+    purge: bool,
     /// Also delete Kafka's internal topics
     ///
     /// Without `__consumer_offsets` all groups lose their committed offsets. Without
@@ -50,12 +55,14 @@ fn loss(name: &str) -> &'static str {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let listed = admin.list_topics().await.map_err(explain)?;
-    let known: BTreeMap<TopicName, bool> =
-        listed.into_iter().map(|topic| (topic.name, topic.internal)).collect();
-    let (mut existing, missing): (Vec<TopicName>, Vec<TopicName>) =
+    let known: BTreeMap<TopicName, TopicListing> =
+        listed.into_iter().map(|topic| (topic.name.clone(), topic)).collect();
+    let trashed = if args.purge { in_trash(&admin, &args.names).await } else { Vec::new() };
+    let (mut existing, mut missing): (Vec<TopicName>, Vec<TopicName>) =
         args.names.into_iter().partition(|name| known.contains_key(name));
+    missing.retain(|name| trashed.iter().all(|(trashed, _)| trashed != name));
     let mut outcome = Outcome::new(args.destroy.change.dry_run, args.common.format);
-    let is_protected = |name: &TopicName| !args.internal && known.get(name) == Some(&true);
+    let is_protected = |name: &TopicName| !args.internal && known[name].internal;
     for name in existing.extract_if(.., |name| is_protected(name)) {
         let error = anyhow::anyhow!("topic {name} is internal: {}", loss(&name));
         outcome.failed(advise(error, "--internal deletes it anyway"));
@@ -69,7 +76,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             ));
         }
     }
-    if existing.is_empty() {
+    if existing.is_empty() && trashed.is_empty() {
         return outcome.finish();
     }
     if args.destroy.change.dry_run {
@@ -77,20 +84,52 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             let would = format!("delete topic {name} with all its records");
             outcome.done(TopicChange::new(&name, "delete"), would, String::new())?;
         }
+        for (name, _) in trashed {
+            let would = format!("remove topic {name} from the trash");
+            outcome.done(TopicChange::new(&name, "purge"), would, String::new())?;
+        }
         return outcome.finish();
     }
-    let names = existing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let old = trashed.iter().map(|(name, _)| format!("{name} in the trash"));
+    let names = existing.iter().map(ToString::to_string).chain(old).collect::<Vec<_>>().join(", ");
     args.destroy.confirm(&format!("delete {names} with all records")).await?;
     for (name, deleted) in admin.delete_topics(&existing).await.map_err(explain)? {
-        match deleted {
+        if let Err(error) = deleted {
+            outcome.failed(explain(error).context(format!("cannot delete topic {name}")));
+            continue;
+        }
+        let did = format!("deleted topic {name}");
+        outcome.done(TopicChange::new(&name, "delete"), String::new(), did)?;
+        if let Some(topic) = known.get(&name).filter(|_| args.purge) {
+            purge(&admin, &name, topic.id).await.unwrap_or_else(|error| outcome.failed(error));
+        }
+    }
+    for (name, id) in trashed {
+        match purge(&admin, &name, id).await {
             Ok(()) => {
-                let did = format!("deleted topic {name}");
-                outcome.done(TopicChange::new(&name, "delete"), String::new(), did)?;
+                let did = format!("removed topic {name} from the trash");
+                outcome.done(TopicChange::new(&name, "purge"), String::new(), did)?;
             }
-            Err(error) => {
-                outcome.failed(explain(error).context(format!("cannot delete topic {name}")))
-            }
+            Err(error) => outcome.failed(error),
         }
     }
     outcome.finish()
+}
+
+/// The earlier topics of these names, as far as the user may see them.
+async fn in_trash(admin: &Admin, names: &[TopicName]) -> Vec<(TopicName, TopicId)> {
+    let trash = admin.describe_trash().await;
+    let trash = trash.inspect_err(|error| note(format!("cannot look into the trash: {error}")));
+    let topics = trash.into_iter().flat_map(|trash| trash.topics);
+    topics.filter(|topic| names.contains(&topic.name)).map(|topic| (topic.name, topic.id)).collect()
+}
+
+/// Succeeds if the trash does not have the topic, or the cluster has no trash.
+async fn purge(admin: &Admin, name: &TopicName, id: TopicId) -> anyhow::Result<()> {
+    use ErrorCode::{InvalidConfig, UnknownTopicId, UnknownTopicOrPartition};
+    let Err(error) = admin.purge_topic(name, id).await else { return Ok(()) };
+    match error.code() {
+        Some(UnknownTopicId | UnknownTopicOrPartition | InvalidConfig) => Ok(()),
+        _ => Err(explain(error).context(format!("cannot remove topic {name} from the trash"))),
+    }
 }

@@ -10,6 +10,7 @@ mod describe;
 mod list;
 mod offsets;
 mod trim;
+mod undelete;
 
 use clap::Subcommand;
 use klog::base::{ErrorCode, TopicId, TopicName};
@@ -44,6 +45,7 @@ enum Command {
     Offsets(offsets::Args),
     Trim(trim::Args),
     Delete(delete::Args),
+    Undelete(undelete::Args),
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
@@ -61,6 +63,7 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Offsets(args) => offsets::run(args).await,
         Command::Trim(args) => trim::run(args).await,
         Command::Delete(args) => delete::run(args).await,
+        Command::Undelete(args) => undelete::run(args).await,
     }
 }
 

@@ -6,6 +6,7 @@ use bytestring::ByteString;
 
 use super::api_error::{ApiError, error_fields};
 use super::config_entries::{BROKER, BROKER_LOGGER, TOPIC, check_broker, check_group};
+use super::trash;
 use crate::api::authorization::repeated;
 use crate::api::node::Node;
 use crate::base::ErrorCode;
@@ -95,14 +96,21 @@ async fn commit(
     validate_only: bool,
 ) -> Result<(), ApiError> {
     let is_of_broker = matches!(scope, ConfigScope::Broker(_));
-    let broker = node.config.clone();
-    let command = Command::AlterConfigs { scope, changes, replace, broker };
+    let of_trash = match &scope {
+        ConfigScope::Topic(name) => trash::command(node, name, &changes)?,
+        _ => None,
+    };
+    let (broker, is_of_trash) = (node.config.clone(), of_trash.is_some());
+    let command = of_trash.unwrap_or(Command::AlterConfigs { scope, changes, replace, broker });
     if validate_only {
         command.decide(&node.image())?;
         return Ok(());
     }
     node.store.submit(command).await?;
     node.apply_metadata().await;
+    if is_of_trash {
+        node.groups.remove_offsets_of_deleted_topics().await;
+    }
     if is_of_broker {
         node.server.apply_limits();
     }

@@ -11,3 +11,4 @@ pub mod leader_hints;
 pub mod mutation_quota;
 pub mod partition_lookup;
 pub mod tokens;
+pub mod trash;
