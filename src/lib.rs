@@ -124,7 +124,11 @@ pub mod record;
 #[doc(hidden)]
 pub mod replica;
 #[doc(hidden)]
+pub mod share;
+#[doc(hidden)]
 pub mod simulation;
+#[doc(hidden)]
+pub mod telemetry;
 #[doc(hidden)]
 pub mod txn;
 #[doc(hidden)]

@@ -65,6 +65,8 @@ impl Service for Node {
 
     fn disconnected(&self, peer: SocketAddr) {
         self.controller.iter().for_each(|controller| controller.disconnected(peer));
+        self.shares.disconnected(peer);
+        self.telemetry.disconnected(peer);
     }
 }
 

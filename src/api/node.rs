@@ -8,13 +8,15 @@ use crate::base::{ErrorCode, TopicId};
 use crate::cluster::Cluster;
 use crate::controller::Controller;
 use crate::coordinator::{
-    CoordinatorTopic, GroupCoordinator, MarkerWriter, ProducerIds, TransactionCoordinator,
+    CoordinatorTopic, GroupCoordinator, MarkerWriter, ProducerIds, ShareLeader, StateClient,
+    TransactionCoordinator,
 };
 use crate::meta::{Command, NewTopic, effective_config, topic_defaults};
 use crate::partition::{RoleChange, Storage};
 use crate::quorum::SubmitError;
 use crate::replica::Transition;
 use crate::server::{Loggers, Server};
+use crate::telemetry::Telemetry;
 
 /// The parts of a node that handlers use. Config, metadata and partitions are those of `storage`.
 #[derive(Debug)]
@@ -30,6 +32,10 @@ pub struct Node {
     pub controller: Option<Arc<Controller>>,
     pub groups: Arc<GroupCoordinator>,
     pub transactions: Arc<TransactionCoordinator>,
+    pub share_states: Arc<StateClient>,
+    /// The share partitions that this broker leads.
+    pub shares: ShareLeader,
+    pub telemetry: Telemetry,
     pub markers: Arc<MarkerWriter>,
     pub producer_ids: Arc<ProducerIds>,
     /// Levels of the broker's own log.
@@ -58,6 +64,7 @@ impl Node {
         let groups = Arc::new(GroupCoordinator::new(storage.clone()));
         let markers = Arc::new(MarkerWriter::new(os.clone(), partitions.clone(), groups.clone()));
         let peers = cluster.as_ref().map(|cluster| cluster.peers().clone());
+        let share_states = Arc::new(StateClient::new(storage.clone(), peers.clone()));
         let transactions = TransactionCoordinator::new(
             storage.clone(),
             markers.clone(),
@@ -67,6 +74,12 @@ impl Node {
         Arc::new(Node {
             authorizer: Authorizer::new(config),
             transactions: Arc::new(transactions),
+            telemetry: Telemetry::new(
+                config.telemetry_max_bytes as usize,
+                config.metrics_max_client_series,
+            ),
+            shares: ShareLeader::new(share_states.clone()),
+            share_states,
             storage,
             server,
             cluster_id,
@@ -127,6 +140,7 @@ impl Node {
                 async move { node.apply_metadata().await }
             });
         }
+        self.share_states.coordinator.follow_leadership();
         let groups_loaded = self.groups.follow_leadership();
         self.transactions.follow_leadership(&self.groups, groups_loaded);
         // On a single node, the deletion itself waits for this.

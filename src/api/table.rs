@@ -20,7 +20,8 @@ apis! { $
     offset_fetch::OffsetFetchRequest, 1..=10, Brokers,
         (guarded FETCH_IN_GROUP = Describe Group, FETCH_OFFSET = Describe Topic);
     find_coordinator::FindCoordinatorRequest, 0..=6, Brokers,
-        (guarded FIND_GROUP = Describe Group, FIND_TRANSACTION = Describe TransactionalId);
+        (guarded FIND_GROUP = Describe Group, FIND_TRANSACTION = Describe TransactionalId,
+        FIND_SHARE_STATE = ClusterAction Cluster);
     join_group::JoinGroupRequest, 0..=9, Brokers, (needs Read Group);
     heartbeat::HeartbeatRequest, 0..=4, Brokers, (needs Read Group);
     leave_group::LeaveGroupRequest, 0..=5, Brokers, (needs Read Group);
@@ -136,17 +137,44 @@ apis! { $
         (guarded DESCRIBE_CONSUMERS = Describe Group, DESCRIBE_ASSIGNMENT = Describe Topic);
     controller_registration::ControllerRegistrationRequest, 0..=0, Controllers,
         (needs ClusterAction Cluster);
+    get_telemetry_subscriptions::GetTelemetrySubscriptionsRequest, 0..=0, Brokers, (open);
+    push_telemetry::PushTelemetryRequest, 0..=0, Brokers, (open);
     assign_replicas_to_dirs::AssignReplicasToDirsRequest, 0..=0, Controllers,
         (needs ClusterAction Cluster);
     list_config_resources::ListConfigResourcesRequest, 0..=1, Brokers,
         (needs DescribeConfigs Cluster);
     describe_topic_partitions::DescribeTopicPartitionsRequest, 0..=0, Brokers,
         (guarded DESCRIBE_TOPIC = Describe Topic);
+    share_group_heartbeat::ShareGroupHeartbeatRequest, 1..=1, Brokers,
+        (guarded SHARE_HEARTBEAT = Read Group, SHARE_SUBSCRIBE = Describe Topic);
+    share_group_describe::ShareGroupDescribeRequest, 1..=1, Brokers,
+        (guarded DESCRIBE_SHARE_GROUP = Describe Group, DESCRIBE_SHARED_TOPIC = Describe Topic);
+    share_fetch::ShareFetchRequest, 1..=2, Brokers,
+        (guarded SHARE_GROUP = Read Group, SHARE_TOPIC = Read Topic);
+    // Also needs `SHARE_TOPIC`.
+    share_acknowledge::ShareAcknowledgeRequest, 1..=2, Brokers,
+        (guarded ACKNOWLEDGE_IN_GROUP = Read Group);
     add_raft_voter::AddRaftVoterRequest, 0..=1, ForwardedOnly by quorum_api, (needs Alter Cluster);
     remove_raft_voter::RemoveRaftVoterRequest, 0..=0, ForwardedOnly by quorum_api,
         (needs Alter Cluster);
     update_raft_voter::UpdateRaftVoterRequest, 0..=0, Controllers by quorum_api,
         (needs ClusterAction Cluster);
+    initialize_share_group_state::InitializeShareGroupStateRequest, 0..=0,
+        Brokers by share_state_api, (guarded SHARE_STATE = ClusterAction Cluster);
+    read_share_group_state::ReadShareGroupStateRequest, 0..=0,
+        Brokers by share_state_api, (guarded);
+    write_share_group_state::WriteShareGroupStateRequest, 0..=1,
+        Brokers by share_state_api, (guarded);
+    delete_share_group_state::DeleteShareGroupStateRequest, 0..=0,
+        Brokers by share_state_api, (guarded);
+    read_share_group_state_summary::ReadShareGroupStateSummaryRequest, 0..=1,
+        Brokers by share_state_api, (guarded);
+    describe_share_group_offsets::DescribeShareGroupOffsetsRequest, 0..=1, Brokers,
+        (guarded DESCRIBE_SHARE_OFFSETS = Describe Group, DESCRIBE_SHARE_OFFSET = Describe Topic);
+    alter_share_group_offsets::AlterShareGroupOffsetsRequest, 0..=0, Brokers,
+        (guarded ALTER_SHARE_OFFSETS = Read Group, ALTER_SHARE_OFFSET = Read Topic);
+    delete_share_group_offsets::DeleteShareGroupOffsetsRequest, 0..=0, Brokers,
+        (guarded DELETE_SHARE_OFFSETS = Delete Group, DELETE_SHARE_OFFSET = Read Topic);
     unregister_controller::UnregisterControllerRequest, 0..=0, Forwarded, (needs Alter Cluster);
 }
 

@@ -6,12 +6,13 @@ use std::time::Duration;
 use crate::api::Node;
 use crate::api::handlers::common::{tokens, trash};
 use crate::base::millis;
+use crate::os::steady_ms;
 use crate::partition::upkeep;
 
 /// Interval of retrying partitions that could not be opened on a full disk.
 const REOPEN_TICK: Duration = Duration::from_secs(1);
-/// Interval of looking for deleted topics whose time in the trash is over.
-const TRASH_TICK: Duration = Duration::from_secs(1);
+/// Interval of looking for what has run out: topics in the trash, locks of records, clients' metrics.
+const EXPIRY_TICK: Duration = Duration::from_secs(1);
 /// Interval of looking for renewed certificates.
 const CERTIFICATES_TICK: Duration = Duration::from_secs(10);
 
@@ -28,7 +29,12 @@ pub fn start(node: &Arc<Node>) {
             node.apply_metadata_now();
         }
     });
-    every(TRASH_TICK, trash::expire);
+    every(EXPIRY_TICK, |node| {
+        trash::expire(node);
+        node.shares.upkeep();
+        node.telemetry.expire(steady_ms());
+    });
+    every(millis(config.shares_prune_ms), |node| node.share_states.coordinator.prune());
     every(millis(config.offsets_check_interval_ms), |node| node.groups.expire());
     every(millis(config.transaction_remove_interval_ms), |node| {
         node.transactions.delete_expired_ids()

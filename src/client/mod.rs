@@ -47,17 +47,19 @@ mod producer;
 mod random;
 mod record;
 mod runtime;
+mod share;
 mod subscription;
 
 pub use admin::{
     ActiveProducer, Admin, BatchChecksum, BrokerInfo, ClientQuota, ClusterDescription,
-    ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource, CreatedTopic,
+    ConfigChange, ConfigEntry, ConfigOp, ConfigOwner, ConfigResource, ConfigSource, CreatedTopic,
     DelegationToken, DeletedTopic, FeatureDowngrade, FeatureUpdate, Features, FencedProducer,
     FirstRecord, GroupDescription, GroupListing, GroupMember, GroupState, GroupType, ListedOffset,
     LogDir, LogDirPartition, MemberAssignment, NewTopic, OffsetRange, OffsetSpec, OpenTransaction,
     PartitionDescription, QuorumDescription, QuorumEndpoint, QuorumReplica, Reassignment,
-    RegisteredBroker, ReplicaBatches, ReplicaMove, ScramUser, TopicDescription, TopicListing,
-    TransactionDescription, TransactionFilter, TransactionListing, TransactionState, Trash,
+    RegisteredBroker, ReplicaBatches, ReplicaMove, ScramUser, ShareOffset, TopicDescription,
+    TopicListing, TransactionDescription, TransactionFilter, TransactionListing, TransactionState,
+    Trash,
 };
 pub use assignor::Assignor;
 pub use config::{
@@ -85,6 +87,7 @@ pub use producer::transaction::{
 pub use producer::{Delivery, Producer, Totals};
 pub use record::{ConsumedRecord, Header, ProducerRecord, RecordMetadata, StartAt};
 pub use runtime::runtime;
+pub use share::{Acknowledgement, ShareConfig, ShareConsumer, ShareRecord};
 pub use subscription::Subscription;
 
 pub use bytes::Bytes;

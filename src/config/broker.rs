@@ -78,6 +78,10 @@ broker_config! {
         "The secret behind all delegation tokens, the same on all nodes. Without it, clients cannot have tokens.";
     "delete.topic.enable", Boolean, "true", delete_topics: bool, |v| boolean(v)?,
         "Allows clients to delete topics.";
+    "errors.deadletterqueue.auto.create.topics.enable", Boolean, "false" [Dynamic], creates_dead_letter_topics: bool, |v| boolean(v)?,
+        "Creates the missing dead-letter topic of a share group.";
+    "errors.deadletterqueue.topic.name.prefix", String, "dlq." [Dynamic], dead_letter_prefix: String, |v| v.trim().to_owned(),
+        "The start of the name of each dead-letter topic.";
     "fetch.max.bytes", Int, "57671680" " (55 MiB)", fetch_max_bytes: usize, |v| number(v, 1024, INT)? as usize,
         "The maximum size of the batches in one fetch response, in bytes.";
     "follower.replication.throttled.rate", Long, "9223372036854775807" " (no limit)" [Dynamic, Cluster], follower_throttled_rate: u64, |v| number(v, 0, LONG)? as u64,
@@ -100,6 +104,20 @@ broker_config! {
         "The maximum number of members in a classic group.";
     "group.min.session.timeout.ms", Int, "6000", group_min_session_ms: i32, |v| number(v, LEAST_INT, INT)? as i32,
         "The shortest session timeout that a member of a classic group may request, in ms.";
+    "group.share.delivery.count.limit", Int, "5", share_max_deliveries: i64, |v| number(v, 2, 10)?,
+        "How often a share group gets a record at most.";
+    "group.share.heartbeat.interval.ms", Int, "5000", share_heartbeat_ms: i64, |v| number(v, 1, INT)?,
+        "The time between two heartbeats of a member of a share group, in ms.";
+    "group.share.max.share.sessions", Int, "2000", share_max_sessions: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of members of share groups that fetch from this broker.";
+    "group.share.max.size", Int, "200", share_max_size: usize, |v| number(v, 1, 1000)? as usize,
+        "The maximum number of members in a share group.";
+    "group.share.partition.max.record.locks", Int, "2000", share_max_locks: i64, |v| number(v, 100, 10_000)?,
+        "The most records of a partition from a share group's oldest unfinished one to its newest delivered one.";
+    "group.share.record.lock.duration.ms", Int, "30000", share_lock_ms: i64, |v| number(v, 1000, 3_600_000)?,
+        "How long a member of a share group may hold a record, in ms.";
+    "group.share.session.timeout.ms", Int, "45000", share_session_ms: i64, |v| number(v, 1, INT)?,
+        "The time without a heartbeat after which a share group removes a member, in ms.";
     "initial.broker.registration.timeout.ms", Int, "60000" [Cluster], registration_timeout_ms: i64, |v| number(v, LEAST_INT, INT)?,
         "How long a starting broker tries to register with the controllers, in ms. klog then exits. No effect on a single node.";
     "inter.broker.listener.name", String, "empty" " (PLAINTEXT)" [Cluster], inter_broker_listener: Option<String>, |v| text(&v.to_ascii_uppercase()), show |it| it.as_deref().unwrap_or_default(),
@@ -114,6 +132,8 @@ broker_config! {
         "The maximum number of transactional ids. Each takes memory until it expires; klog refuses further ones.";
     "klog.metrics.listener", String, "empty" " (disabled)", metrics_listener: Option<Listener>, |v| metrics_listener(v)?, show |it| it.as_ref().map_or(String::new(), Listener::address),
         "The address for Prometheus metrics and health checks over HTTP, as `host:port`.";
+    "klog.metrics.max.client.series", Int, "10000", metrics_max_client_series: usize, |v| number(v, 0, 1_000_000)? as usize,
+        "How many series that clients push appear among the metrics. klog drops further ones.";
     "klog.metrics.max.groups", Int, "1000", metrics_max_groups: usize, |v| number(v, 0, 1_000_000)? as usize,
         "How many pairs of a group and a topic have their own metrics. klog adds up all further pairs as `(other)`.";
     "klog.metrics.max.topics", Int, "500", metrics_max_topics: usize, |v| number(v, 0, 1_000_000)? as usize,
@@ -214,12 +234,24 @@ broker_config! {
         "How many windows of `replication.quota.window.size.seconds` the rate of throttled replication is measured over. No effect on a single node.";
     "replication.quota.window.size.seconds", Int, "1" [Cluster], replication_quota_window_seconds: i64, |v| number(v, 1, INT)?,
         "The length of a window for the rate of throttled replication, in seconds. No effect on a single node.";
+    "share.coordinator.state.topic.min.isr", Short, "2" [Cluster, Unset], shares_min_isr: Option<i32>, |v| Some(number(v, 1, SHORT)? as i32), show |it| it.unwrap_or(2),
+        "`min.insync.replicas` of `__share_group_state`. Takes effect when klog creates this topic. A smaller cluster gets a smaller number. No effect on a single node.";
+    "share.coordinator.state.topic.num.partitions", Int, "50", shares_partitions: i32, |v| number(v, 1, 10_000)? as i32,
+        "Partitions of `__share_group_state`. Takes effect when klog creates this topic.";
+    "share.coordinator.state.topic.prune.interval.ms", Int, "300000" " (5 minutes)", shares_prune_ms: i64, |v| number(v, 1, INT)?,
+        "The time between two deletions of outdated records in `__share_group_state`, in ms.";
+    "share.coordinator.state.topic.replication.factor", Short, "3" [Cluster, Unset], shares_replication_factor: Option<i16>, |v| Some(number(v, 1, SHORT)? as i16), show |it| it.unwrap_or(3),
+        "Replicas of `__share_group_state`. Takes effect when klog creates this topic. Unless set, a smaller cluster gets one replica per broker. No effect on a single node.";
+    "share.coordinator.state.topic.segment.bytes", Int, "104857600" " (100 MiB)", shares_segment_bytes: u32, |v| number(v, 1024, INT)? as u32,
+        "The segment size of `__share_group_state`, in bytes. Takes effect when klog creates this topic.";
     "socket.listen.backlog.size", Int, "1024", backlog: i32, |v| number(v, 1, INT)? as i32,
         "The maximum number of connections that wait until klog accepts them.";
     "socket.request.max.bytes", Int, "104857600" " (100 MiB)", request_max_bytes: usize, |v| number(v, 1024, INT)? as usize,
         "The maximum size of a request, in bytes. klog closes the connection at a larger one.";
     "super.users", String, "empty", super_users: Vec<String>, |v| super_users(v)?, show |it| it.join(";"),
         "Principals that may do everything, separated by `;`: `User:admin;User:CN=node1,O=Ex`. The nodes of a cluster belong here.";
+    "telemetry.max.bytes", Int, "1048576" " (1 MiB)", telemetry_max_bytes: i32, |v| number(v, 1, INT)? as i32,
+        "The maximum size of the metrics that a client pushes at once, in bytes, also after decompression.";
     "transaction.abort.timed.out.transaction.cleanup.interval.ms", Int, "10000", transaction_abort_interval_ms: i64, |v| number(v, 1, INT)?,
         "The time between two searches for transactions past their timeout, in ms. klog aborts them.";
     "transaction.max.timeout.ms", Int, "900000" " (15 minutes)", transaction_max_timeout_ms: i32, |v| number(v, 1, INT)? as i32,

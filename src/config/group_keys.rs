@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use super::broker::BrokerConfig;
 use super::kafka_broker_keys::kafka_broker_key;
 use super::key::Kind;
+use super::share_group::ShareReset;
 use super::spec::{KeySpec, Valid, key};
 use super::value::{InvalidValue, list};
 
-const SHARE: &str = "For share groups, which klog does not support. Stored without effect.";
 const STREAMS: &str = "For streams groups, which klog does not support. Stored without effect.";
 const OFFLOAD: &str = "Computes assignments in a separate thread. klog always computes them at once. Stored without effect.";
 
@@ -28,18 +28,33 @@ pub const GROUP_KEYS: &[KeySpec] = &[
         "The time between two heartbeats of a member, in ms. Default: the broker's `group.consumer.heartbeat.interval.ms`."),
     key("consumer.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.consumer.session.timeout.ms"),
         "The time without a heartbeat after which the group removes a member, in ms. Default: the broker's `group.consumer.session.timeout.ms`."),
-    key("errors.deadletterqueue.copy.record.enable", Kind::Boolean, "false", Valid::Any, None, SHARE),
-    key("errors.deadletterqueue.topic.name", Kind::String, "", Valid::By(dead_letter_topic), None, SHARE),
-    key("share.assignment.interval.ms", Kind::Int, "1000", Valid::AtLeast(0), Some("group.share.assignment.interval.ms"), SHARE),
-    internal(key("share.assignor.offload.enable", Kind::Boolean, "true", Valid::Any, Some("group.share.assignor.offload.enable"), SHARE)),
-    key("share.auto.offset.reset", Kind::String, "latest", Valid::By(offset_reset), None, SHARE),
-    key("share.delivery.count.limit", Kind::Int, "5", Valid::AtLeast(2), Some("group.share.delivery.count.limit"), SHARE),
-    key("share.heartbeat.interval.ms", Kind::Int, "5000", Valid::AtLeast(1), Some("group.share.heartbeat.interval.ms"), SHARE),
-    key("share.isolation.level", Kind::String, "read_uncommitted", Valid::Words(&["read_committed", "read_uncommitted"]), None, SHARE),
-    key("share.partition.max.record.locks", Kind::Int, "2000", Valid::AtLeast(100), Some("group.share.partition.max.record.locks"), SHARE),
-    key("share.record.lock.duration.ms", Kind::Int, "30000", Valid::AtLeast(1000), Some("group.share.record.lock.duration.ms"), SHARE),
-    key("share.renew.acknowledge.enable", Kind::Boolean, "true", Valid::Any, None, SHARE),
-    key("share.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.share.session.timeout.ms"), SHARE),
+    key("errors.deadletterqueue.copy.record.enable", Kind::Boolean, "false", Valid::Any, None,
+        "Whether a dead letter has the key and the value of its record."),
+    key("errors.deadletterqueue.topic.name", Kind::String, "", Valid::By(dead_letter_topic), None,
+        "The topic for dead letters of a share group. Without it, records that are rejected or fail too often are skipped."),
+    internal(key("klog.share.retry.backoff.max.ms", Kind::Int, "300000", Valid::AtLeast(0), None,
+        "The longest wait of a released record, in ms.")),
+    internal(key("klog.share.retry.backoff.ms", Kind::Int, "0", Valid::AtLeast(0), None,
+        "How long a released record waits after its first delivery, in ms. The wait doubles with each delivery.")),
+    key("share.assignment.interval.ms", Kind::Int, "1000", Valid::AtLeast(0), Some("group.share.assignment.interval.ms"),
+        "The shortest time between two assignments, in ms. klog always assigns at once. Stored without effect."),
+    internal(key("share.assignor.offload.enable", Kind::Boolean, "true", Valid::Any, Some("group.share.assignor.offload.enable"), OFFLOAD)),
+    key("share.auto.offset.reset", Kind::String, "latest", Valid::By(offset_reset), None,
+        "Where a share group begins to read a topic: `earliest`, `latest`, or as in `by_duration:PT1H`."),
+    key("share.delivery.count.limit", Kind::Int, "5", Valid::AtLeast(2), Some("group.share.delivery.count.limit"),
+        "How often a record is delivered at most."),
+    key("share.heartbeat.interval.ms", Kind::Int, "5000", Valid::AtLeast(1), Some("group.share.heartbeat.interval.ms"),
+        "The time between two heartbeats of a member of a share group, in ms."),
+    key("share.isolation.level", Kind::String, "read_uncommitted", Valid::Words(&["read_committed", "read_uncommitted"]), None,
+        "With `read_committed`, a share group gets only committed records."),
+    key("share.partition.max.record.locks", Kind::Int, "2000", Valid::AtLeast(100), Some("group.share.partition.max.record.locks"),
+        "The most records of a partition from the oldest unfinished one to the newest delivered one."),
+    key("share.record.lock.duration.ms", Kind::Int, "30000", Valid::AtLeast(1000), Some("group.share.record.lock.duration.ms"),
+        "How long a member may hold a record, in ms."),
+    key("share.renew.acknowledge.enable", Kind::Boolean, "true", Valid::Any, None,
+        "Whether members may renew their locks."),
+    key("share.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.share.session.timeout.ms"),
+        "The time without a heartbeat after which a share group removes a member, in ms."),
     internal(key("streams.acceptable.recovery.lag", Kind::Long, "10000", Valid::AtLeast(0), Some("group.streams.acceptable.recovery.lag"), STREAMS)),
     key("streams.assignment.interval.ms", Kind::Int, "1000", Valid::AtLeast(0), Some("group.streams.assignment.interval.ms"), STREAMS),
     key("streams.assignor.name", Kind::String, "sticky", Valid::Any, Some("group.streams.assignors"), STREAMS),
@@ -96,6 +111,12 @@ impl BrokerConfig {
                         _ => format!("must be in the range {least} to {most}, as the broker says"),
                     })
                 }
+                _ if name == "errors.deadletterqueue.topic.name"
+                    && !value.trim().is_empty()
+                    && !value.trim().starts_with(&self.dead_letter_prefix) =>
+                {
+                    Err(format!("must begin with {}, as the broker says", self.dead_letter_prefix))
+                }
                 _ if name == "streams.assignor.name" => match list(&assignors())
                     .contains(&value.trim().to_owned())
                 {
@@ -140,7 +161,7 @@ impl BrokerConfig {
     }
 
     /// The group's own value within the broker's limits, else the broker's value.
-    fn group_number(&self, overrides: &BTreeMap<String, String>, name: &str) -> i64 {
+    pub(super) fn group_number(&self, overrides: &BTreeMap<String, String>, name: &str) -> i64 {
         let parse = |value: &String| value.trim().parse::<i64>().ok();
         let (least, most) = self.group_bounds(name);
         // A minimum above the maximum has no effect.
@@ -186,41 +207,9 @@ fn distinct(value: &str) -> Result<(), InvalidValue> {
     if items.len() == all { Ok(()) } else { Err("must not name a tag twice".into()) }
 }
 
-/// Accepts `earliest`, `latest`, or `by_duration:` with an ISO 8601 duration of days, hours,
-/// minutes and seconds.
 fn offset_reset(value: &str) -> Result<(), InvalidValue> {
-    let duration = || value.strip_prefix("by_duration:").is_some_and(is_duration);
-    match value == "earliest" || value == "latest" || duration() {
-        true => Ok(()),
-        false => Err("must be earliest, latest, or by_duration:PnDTnHnMn.nS".into()),
-    }
-}
-
-fn is_duration(text: &str) -> bool {
-    let upper = text.to_ascii_uppercase();
-    let Some(rest) = upper.strip_prefix('P') else { return false };
-    let (days, time) = match rest.split_once('T') {
-        Some((_, "")) => return false,
-        Some((days, time)) => (days, time),
-        None => (rest, ""),
-    };
-    let is_made_of = |mut text: &str, units: &str| {
-        let mut units = units.chars();
-        while !text.is_empty() {
-            let Some(end) = text.find(|c: char| c.is_ascii_alphabetic()) else { return false };
-            let unit = text[end..].chars().next();
-            let is_number = match unit {
-                Some('S') => text[..end].parse::<f64>().is_ok_and(|number| number >= 0.0),
-                _ => text[..end].parse::<u64>().is_ok(),
-            };
-            if !is_number || !units.any(|other| Some(other) == unit) {
-                return false;
-            }
-            text = &text[end + 1..];
-        }
-        true
-    };
-    !rest.is_empty() && is_made_of(days, "D") && is_made_of(time, "HMS")
+    let reset = ShareReset::parse(value);
+    reset.map(drop).ok_or_else(|| "must be earliest, latest, or by_duration:PnDTnHnMn.nS".into())
 }
 
 #[cfg(test)]

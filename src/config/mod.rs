@@ -8,6 +8,7 @@ mod authorization;
 mod broker;
 mod broker_values;
 mod check;
+mod client_metrics_keys;
 mod cluster;
 #[cfg(test)]
 mod cluster_tests;
@@ -28,6 +29,7 @@ mod refused_keys;
 mod security;
 mod security_keys;
 mod security_protocol;
+mod share_group;
 mod spec;
 mod stored;
 #[cfg(test)]
@@ -42,6 +44,9 @@ mod value;
 
 pub use authorization::STANDARD_AUTHORIZER;
 pub use broker::BrokerConfig;
+pub use client_metrics_keys::{
+    CLIENT_METRICS_KEYS, DEFAULT_PUSH_INTERVAL_MS, client_metrics_key, client_patterns,
+};
 pub use cluster::{ClusterConfig, QuorumConfig, ReplicaSelector, Topology};
 pub use dynamic::{CORDONED_LOG_DIRS, check_dynamic};
 pub use group_keys::{ConsumerGroupConfig, GROUP_KEYS, group_key};
@@ -55,6 +60,7 @@ pub use quotas::QuotaConfig;
 pub use security::SecurityConfig;
 pub use security_keys::SECURITY_KEYS;
 pub use security_protocol::SecurityProtocol;
+pub use share_group::{DEAD_LETTERS_ENABLED, ShareGroupConfig, ShareReset};
 pub use spec::{KeySpec, Valid};
 pub use stored::IgnoredProtections;
 pub use text::{parse_properties, parse_yaml};

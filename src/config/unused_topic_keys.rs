@@ -16,7 +16,7 @@ pub const UNUSED_TOPIC_KEYS: &[KeySpec] = &[
         "false",
         Valid::Any,
         None,
-        "For share groups, which klog does not support. Stored without effect.",
+        "Lets share groups write their dead letters into this topic. No effect on its log.",
     ),
     KeySpec {
         default: None,

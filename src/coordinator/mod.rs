@@ -8,15 +8,19 @@ mod leadership;
 mod led_partitions;
 mod producer_ids;
 mod relocation;
+mod shares;
 mod topic;
 mod txns;
 
 pub use self::groups::{
     CommittedInGroup, GroupCoordinator, GroupDescription, OffsetCommit, OffsetsTransaction,
-    copy_text, existing_partition,
+    Outcomes, PendingChange, copy_text, existing_partition,
 };
 pub use self::leadership::{Durable, TxnRefusal, begin_verification, until_durable};
 pub use self::producer_ids::ProducerIds;
+pub use self::shares::{
+    Fetched, SessionFetch, ShareCoordinator, ShareLeader, SharePartition, ShareSession, StateClient,
+};
 pub use self::topic::CoordinatorTopic;
 pub use self::txns::{
     Admission, InTransaction, ListedTransaction, Marker, MarkerWriter, PendingAdmission,

@@ -1,5 +1,5 @@
-//! The topics in which coordinators store their state: `__consumer_offsets` and
-//! `__transaction_state`. All records of an id are in one partition, chosen as Kafka chooses it.
+//! The topics in which coordinators store their state: `__consumer_offsets`,
+//! `__transaction_state` and `__share_group_state`. All records of an id are in one partition, chosen as Kafka chooses it.
 
 use std::sync::Arc;
 
@@ -31,6 +31,8 @@ pub enum CoordinatorTopic {
     Offsets,
     /// `__transaction_state`, partitioned by transactional id.
     Transactions,
+    /// `__share_group_state`, partitioned by group, topic and partition.
+    Shares,
 }
 
 impl CoordinatorTopic {
@@ -38,6 +40,7 @@ impl CoordinatorTopic {
         match self {
             CoordinatorTopic::Offsets => "__consumer_offsets",
             CoordinatorTopic::Transactions => "__transaction_state",
+            CoordinatorTopic::Shares => "__share_group_state",
         }
     }
 
@@ -49,6 +52,7 @@ impl CoordinatorTopic {
         vec![
             (CoordinatorTopic::Offsets.name(), wanted(config.offsets_replication_factor)),
             (CoordinatorTopic::Transactions.name(), wanted(config.transactions_replication_factor)),
+            (CoordinatorTopic::Shares.name(), wanted(config.shares_replication_factor)),
         ]
     }
 
@@ -79,19 +83,31 @@ impl CoordinatorTopic {
                 config.transactions_segment_bytes,
                 config.transactions_replication_factor,
             ),
+            CoordinatorTopic::Shares => (
+                config.shares_partitions,
+                config.shares_segment_bytes,
+                config.shares_replication_factor,
+            ),
         };
+        let is_compacted = self != CoordinatorTopic::Shares;
         let mut configs = vec![
-            ("cleanup.policy".into(), "compact".into()),
+            ("cleanup.policy".into(), if is_compacted { "compact" } else { "delete" }.into()),
             ("segment.bytes".into(), segment_bytes.to_string()),
             ("compression.type".into(), "producer".into()),
         ];
+        if !is_compacted {
+            configs
+                .extend(["retention.ms", "retention.bytes"].map(|key| (key.into(), "-1".into())));
+        }
         let brokers = image.brokers().filter(|broker| !broker.fenced).take(MOST_REPLICAS);
         let brokers = brokers.count() as i16;
         let mut replication_factor = 1;
         if config.topology() == Topology::BrokerOnly || brokers > 1 {
             replication_factor = replicas.unwrap_or(brokers);
-            if self == CoordinatorTopic::Transactions {
-                let min = config.transactions_min_isr.unwrap_or(MIN_ISR);
+            if self != CoordinatorTopic::Offsets {
+                let set =
+                    if is_compacted { config.transactions_min_isr } else { config.shares_min_isr };
+                let min = set.unwrap_or(MIN_ISR);
                 let min = min.min(i32::from(replication_factor)).to_string();
                 configs.push(("min.insync.replicas".into(), min));
             }

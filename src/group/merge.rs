@@ -172,6 +172,7 @@ impl CoordinatorRecord {
     pub fn group(&self) -> Option<&ByteString> {
         match self {
             CoordinatorRecord::Group(id, _)
+            | CoordinatorRecord::Share(id, _)
             | CoordinatorRecord::Offset(id, _, _)
             | CoordinatorRecord::Consumer(id, _) => Some(id),
             CoordinatorRecord::Unknown(_) => None,
@@ -180,6 +181,7 @@ impl CoordinatorRecord {
 
     pub fn is_tombstone(&self) -> bool {
         match self {
+            CoordinatorRecord::Share(_, record) => record.is_tombstone(),
             CoordinatorRecord::Group(_, group) => group.is_none(),
             CoordinatorRecord::Offset(_, _, offset) => offset.is_none(),
             CoordinatorRecord::Consumer(_, record) => record.is_tombstone(),
@@ -189,6 +191,9 @@ impl CoordinatorRecord {
 
     fn to_tombstone(&self) -> CoordinatorRecord {
         match self {
+            CoordinatorRecord::Share(id, record) => {
+                CoordinatorRecord::Share(id.clone(), record.to_tombstone())
+            }
             CoordinatorRecord::Group(id, _) => CoordinatorRecord::Group(id.clone(), None),
             CoordinatorRecord::Offset(id, partition, _) => {
                 CoordinatorRecord::Offset(id.clone(), partition.clone(), None)

@@ -23,6 +23,7 @@ pub mod protocol;
 #[cfg(test)]
 mod protocol_tests;
 mod records;
+mod share;
 pub(crate) mod uniform;
 
 use bytestring::ByteString;
@@ -41,6 +42,10 @@ pub use consumer::{
 };
 pub use offsets::{CommittedOffset, CommittedOffsets, Committer};
 pub use records::{ClassicGroupRecord, CoordinatorRecord, RecordError, StoredMember, stored};
+pub use share::{
+    ShareGroup, ShareGroupRecord, ShareGroupSettings, ShareHeartbeat, ShareHeartbeatReply,
+    StateChange, StatePartition,
+};
 
 /// Identifies a request that waits for its answer; the coordinator chooses the number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -101,6 +106,8 @@ impl Default for ClassicGroupSettings {
 /// A group of either protocol.
 #[derive(Clone, Debug)]
 pub enum Group {
+    /// A share group (KIP-932).
+    Share(ShareGroup),
     /// The classic protocol.
     Classic(ClassicGroup),
     /// The consumer protocol (KIP-848).
@@ -110,6 +117,7 @@ pub enum Group {
 impl Group {
     pub fn id(&self) -> &ByteString {
         match self {
+            Group::Share(group) => group.id(),
             Group::Classic(group) => group.id(),
             Group::Consumer(group) => group.id(),
         }
@@ -118,6 +126,7 @@ impl Group {
     /// The group's protocol as ListGroups names it.
     pub fn kind(&self) -> &'static str {
         match self {
+            Group::Share(_) => "share",
             Group::Classic(_) => "classic",
             Group::Consumer(_) => "consumer",
         }
@@ -126,6 +135,7 @@ impl Group {
     /// `consumer`, `connect` or another protocol type; `None` before the first member.
     pub fn protocol_type(&self) -> Option<ByteString> {
         match self {
+            Group::Share(_) => Some(ByteString::from_static("share")),
             Group::Classic(group) => group.protocol_type().cloned(),
             Group::Consumer(_) => Some(ByteString::from_static("consumer")),
         }
@@ -134,6 +144,7 @@ impl Group {
     /// Kafka's name of the group's state.
     pub fn state_name(&self) -> &'static str {
         match self {
+            Group::Share(group) => group.state_name(),
             Group::Classic(group) => group.state().name(),
             Group::Consumer(group) => group.state().name(),
         }
@@ -141,6 +152,7 @@ impl Group {
 
     pub fn member_count(&self) -> usize {
         match self {
+            Group::Share(group) => group.members().len(),
             Group::Classic(group) => group.member_count(),
             Group::Consumer(group) => group.member_count(),
         }
@@ -149,6 +161,7 @@ impl Group {
     /// Whether the group has no members, not even one that was only sent its id (KIP-394).
     pub fn is_empty(&self) -> bool {
         match self {
+            Group::Share(group) => group.members().is_empty(),
             Group::Classic(group) => group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
         }
@@ -157,6 +170,8 @@ impl Group {
     /// Whether the group has no members and no rebalance is running.
     pub fn is_idle(&self) -> bool {
         match self {
+            // A share group never expires.
+            Group::Share(_) => false,
             Group::Classic(group) => group.state() == ClassicGroupState::Empty && group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
         }
@@ -165,6 +180,7 @@ impl Group {
     /// Whether a member may be subscribed to this topic.
     pub fn is_subscribed(&self, topic: &str) -> bool {
         match self {
+            Group::Share(_) => false,
             Group::Classic(group) => group.is_subscribed(topic),
             Group::Consumer(group) => group.is_subscribed(topic),
         }
@@ -173,6 +189,7 @@ impl Group {
     /// The next time at which the coordinator has to call `on_time`.
     pub fn next_deadline(&self) -> Option<i64> {
         match self {
+            Group::Share(group) => group.next_deadline(),
             Group::Classic(group) => group.next_deadline(),
             Group::Consumer(group) => group.next_deadline(),
         }
@@ -184,6 +201,7 @@ impl Group {
     /// NON_EMPTY_GROUP while the group has members.
     pub fn delete(&mut self, now: Now) -> Result<(), ErrorCode> {
         match self {
+            Group::Share(group) => group.check_deletion(),
             Group::Classic(group) => group.delete(now),
             Group::Consumer(group) if group.is_empty() => Ok(()),
             Group::Consumer(_) => Err(ErrorCode::NonEmptyGroup),
@@ -196,6 +214,7 @@ impl Group {
     /// no offset expires.
     pub(self) fn retention_starts_at(&self) -> Option<i64> {
         match self {
+            Group::Share(_) => None,
             Group::Classic(group) => match group.state() {
                 ClassicGroupState::Empty if group.protocol_type().is_some() => {
                     Some(group.state_since())

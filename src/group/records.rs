@@ -8,6 +8,7 @@ use super::Now;
 use super::classic::ClassicMember;
 use super::consumer::{self, ConsumerGroupRecord};
 use super::offsets::CommittedOffset;
+use super::share::{self, ShareGroupRecord};
 use crate::base::{Cursor, CursorError, TopicPartition};
 use crate::wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
 
@@ -133,6 +134,8 @@ pub struct ClassicGroupRecord {
 /// A record in `__consumer_offsets`, with the id of its group. `None` is a tombstone.
 #[derive(Clone, PartialEq, Debug)]
 pub enum CoordinatorRecord {
+    /// A record of a share group (KIP-932).
+    Share(ByteString, ShareGroupRecord),
     /// A classic group.
     Group(ByteString, Option<ClassicGroupRecord>),
     /// The committed offset of a partition.
@@ -150,6 +153,9 @@ impl CoordinatorRecord {
         let mut input = Cursor::new(key);
         let kind = input.i16()?;
         let key = input.rest().clone();
+        if let Some((group, record)) = ShareGroupRecord::decode(kind, &key, value.as_ref())? {
+            return Ok(CoordinatorRecord::Share(group, record));
+        }
         if OFFSET.contains(&kind) {
             let key = OffsetCommitKey::decode_body(0, false, key)?;
             let offset = value.map(decode::<OffsetCommitValue>).transpose()?;
@@ -177,6 +183,7 @@ impl CoordinatorRecord {
     /// A text is too long for its length field.
     pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         match self {
+            CoordinatorRecord::Share(group, record) => record.encode(group),
             CoordinatorRecord::Group(group, record) => {
                 let key = GroupMetadataKey { group: group.clone(), ..Default::default() };
                 let value = record.as_ref().map(|record| encode(VALUE, &record.to_value()));
@@ -286,5 +293,5 @@ pub fn stored() -> Vec<StoredRecord> {
     let offset = |kind| of(kind, OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA);
     let group = of(GROUP, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA);
     let classic = [offset(OFFSET[0]), offset(OFFSET[1]), group];
-    classic.into_iter().chain(consumer::stored()).collect()
+    classic.into_iter().chain(share::stored()).chain(consumer::stored()).collect()
 }

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, HashSet};
 
 use super::MetadataRecord;
 use super::command::Refused;
-use super::image::{ConfigResource, Image, config_record};
+use super::image::{ConfigResource, Image, ResourceKind, config_record};
 use super::min_isr::{self, MIN_ISR};
 use crate::base::ErrorCode;
 use crate::config::{
     BrokerConfig, CORDONED_LOG_DIRS, GROUP_KEYS, Kind, TOPIC_KEYS, TopicConfig, UNUSED_TOPIC_KEYS,
-    check_dynamic, group_key, kafka_broker_key, nearest, topic_key, unused_topic_key,
+    check_dynamic, client_metrics_key, group_key, kafka_broker_key, nearest, topic_key,
+    unused_topic_key,
 };
 
 /// The longest name or value in bytes: Kafka's limit for a value in the metadata log.
@@ -24,6 +25,8 @@ pub enum ConfigScope {
     Broker(String),
     /// A group.
     Group(String),
+    /// A subscription to the metrics of clients.
+    ClientMetrics(String),
 }
 
 impl ConfigScope {
@@ -32,6 +35,9 @@ impl ConfigScope {
             ConfigScope::Topic(name) => ConfigResource::topic(name),
             ConfigScope::Broker(name) => ConfigResource::broker(name),
             ConfigScope::Group(name) => ConfigResource::group(name),
+            ConfigScope::ClientMetrics(name) => {
+                ConfigResource { kind: ResourceKind::ClientMetrics as i8, name: name.clone() }
+            }
         }
     }
 
@@ -39,7 +45,7 @@ impl ConfigScope {
     fn refusal(&self) -> ErrorCode {
         match self {
             ConfigScope::Topic(_) | ConfigScope::Group(_) => ErrorCode::InvalidConfig,
-            ConfigScope::Broker(_) => ErrorCode::InvalidRequest,
+            ConfigScope::Broker(_) | ConfigScope::ClientMetrics(_) => ErrorCode::InvalidRequest,
         }
     }
 
@@ -50,6 +56,7 @@ impl ConfigScope {
         };
         match self {
             ConfigScope::Topic(_) => of_topics(name),
+            ConfigScope::ClientMetrics(_) => client_metrics_key(name).map(|spec| spec.key.kind),
             ConfigScope::Group(_) => group_key(name).map(|spec| spec.key.kind),
             ConfigScope::Broker(_) => {
                 let known = || kafka_broker_key(name).map(|key| key.kind);
@@ -64,6 +71,7 @@ impl ConfigScope {
                 let kept = || unused_topic_key(name).map(|spec| spec.check(value));
                 TopicConfig::default().set(name, value).or_else(kept)
             }
+            ConfigScope::ClientMetrics(_) => client_metrics_key(name).map(|spec| spec.check(value)),
             ConfigScope::Group(_) => broker.check_group(name, value),
             ConfigScope::Broker(id) => {
                 Some(check_dynamic(name, value, id.is_empty()).and_then(|()| {
@@ -90,6 +98,7 @@ impl ConfigScope {
                 ("groups", nearest(name, GROUP_KEYS.iter().map(|spec| spec.key.name)))
             }
             ConfigScope::Broker(_) => ("brokers", None),
+            ConfigScope::ClientMetrics(_) => ("client metrics", None),
         };
         let near = near.map_or_else(String::new, |near| format!("; did you mean {near}?"));
         format!("{name} is not a config of {resources}{near}")
@@ -129,6 +138,7 @@ fn check_changed(
     let mut wrong: Vec<String> = checked.filter_map(Result::err).collect();
     if wrong.is_empty() {
         let together = match scope {
+            ConfigScope::ClientMetrics(_) => Ok(()),
             ConfigScope::Group(_) => broker.check_group_sessions(wanted),
             ConfigScope::Topic(_) | ConfigScope::Broker(_) => check_lags(defaults, wanted, changed),
         };
@@ -187,6 +197,10 @@ pub(super) fn alter_configs(
     replace: bool,
 ) -> Result<Vec<MetadataRecord>, Refused> {
     let defaults = &topic_defaults(broker, image);
+    // The prefix of dead-letter topics can change at run time.
+    let effective =
+        matches!(scope, ConfigScope::Group(_)).then(|| super::effective_config(broker, image));
+    let broker = effective.as_deref().unwrap_or(broker);
     let resource = scope.resource();
     let current = image.configs(&resource).cloned().unwrap_or_default();
     let mut wanted = if replace { BTreeMap::new() } else { current.clone() };
@@ -252,6 +266,7 @@ fn apply(
         return Err(Refused { code: ErrorCode::InvalidConfig, message });
     }
     let default = || match scope {
+        ConfigScope::ClientMetrics(_) => None,
         ConfigScope::Topic(_) => defaults.get(name),
         ConfigScope::Broker(_) => topic_key(name).and_then(|key| defaults.get(key)),
         ConfigScope::Group(_) => {

@@ -2,9 +2,10 @@
 //! values set on this broker override those (KIP-226).
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use super::{ConfigResource, Image};
-use crate::config::{BrokerConfig, ConsumerGroupConfig};
+use crate::config::{BrokerConfig, ConsumerGroupConfig, ShareGroupConfig};
 
 /// The broker's config, including the values set at run time.
 pub fn effective_config<'a>(config: &'a BrokerConfig, image: &Image) -> Cow<'a, BrokerConfig> {
@@ -26,6 +27,16 @@ pub fn verifies_transactions(config: &BrokerConfig, image: &Image) -> bool {
         Some("false") => false,
         _ => config.transaction_verification,
     }
+}
+
+/// The configs of a share group. Below `share.version` 2 it has no dead letters.
+pub fn share_group_config(config: &BrokerConfig, image: &Image, group: &str) -> ShareGroupConfig {
+    let none = BTreeMap::new();
+    let mut merged =
+        config.share_group(image.configs(&ConfigResource::group(group)).unwrap_or(&none));
+    let level = image.features().get(super::SHARE_VERSION_FEATURE);
+    merged.dead_letter_topic.take_if(|_| level < Some(&2));
+    merged
 }
 
 /// The configs of a consumer group: its own within the broker's bounds, else the broker's.

@@ -29,6 +29,8 @@ pub enum ResourceKind {
     Topic = 2,
     /// A broker, or all brokers if the name is empty.
     Broker = 4,
+    /// A subscription to the metrics of clients.
+    ClientMetrics = 16,
     Group = 32,
 }
 
@@ -155,6 +157,17 @@ impl Image {
         let defaults = self.configs(&ConfigResource::broker(""));
         let own = self.configs(&ConfigResource::broker(&id.to_string()));
         defaults.into_iter().chain(own).flatten()
+    }
+
+    /// The configs of each resource of a kind.
+    pub fn configs_of(
+        &self,
+        kind: ResourceKind,
+    ) -> impl Iterator<Item = &BTreeMap<String, String>> {
+        let all = self.configs.range(ConfigResource { kind: kind as i8, name: String::new() }..);
+        all.map_while(move |(resource, configs)| {
+            (resource.kind == kind as i8).then_some(&**configs)
+        })
     }
 
     /// The resources with configs.

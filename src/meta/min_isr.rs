@@ -70,7 +70,7 @@ pub(super) fn after_change(
         ConfigScope::Broker(_) if !is_set => refused("of the whole cluster cannot be removed"),
         ConfigScope::Broker(_) => Ok(Some(clear(""))),
         ConfigScope::Topic(name) => Ok(Some(clear(name))),
-        ConfigScope::Group(_) => Ok(None),
+        ConfigScope::Group(_) | ConfigScope::ClientMetrics(_) => Ok(None),
     }
 }
 

@@ -46,7 +46,7 @@ pub use configs::{
 };
 pub use directories::{DirLoad, ReplicaDir};
 pub use effective_configs::{
-    GROUP_RESOURCE, effective_config, group_config, verifies_transactions,
+    GROUP_RESOURCE, effective_config, group_config, share_group_config, verifies_transactions,
 };
 pub use features::{CHANGEABLE_VOTERS, FeatureChange, raises_kraft_version, remove_newer_fields};
 pub use image::{ConfigResource, Image, ReplayError, ResourceKind, Topic};
@@ -83,18 +83,22 @@ pub const TRANSACTION_VERSION: i16 = 2;
 
 pub const TRANSACTION_VERSION_FEATURE: &str = "transaction.version";
 
+/// Level 1 has share groups (KIP-932), and level 2 their dead letters (KIP-1191).
+pub const SHARE_VERSION_FEATURE: &str = "share.version";
+
 /// Every supported feature: its name, its lowest and its highest level.
-pub const FEATURES: [(&str, i16, i16); 4] = [
+pub const FEATURES: [(&str, i16, i16); 5] = [
     (METADATA_VERSION_FEATURE, OLDEST_METADATA_VERSION, METADATA_VERSION),
     (GROUP_VERSION_FEATURE, 0, GROUP_VERSION),
+    (SHARE_VERSION_FEATURE, 0, 2),
     (TRANSACTION_VERSION_FEATURE, 0, TRANSACTION_VERSION),
     (min_isr::ELR_FEATURE, 0, 1),
 ];
 
 /// The features that a node of a cluster supports. A cluster that uses another one refuses klog. The
 /// last two concern only the controllers, and a broker reads their records.
-pub const BROKER_FEATURES: [(&str, i16, i16); 5] =
-    [FEATURES[0], FEATURES[1], FEATURES[2], FEATURES[3], ("kraft.version", 0, 1)];
+pub const BROKER_FEATURES: [(&str, i16, i16); 6] =
+    [FEATURES[0], FEATURES[1], FEATURES[2], FEATURES[3], FEATURES[4], ("kraft.version", 0, 1)];
 
 /// The features in a node's registration: those above, and one that tells klog from Apache Kafka.
 pub const CLAIMED_FEATURES: [(&str, i16, i16); BROKER_FEATURES.len() + 1] = {

@@ -29,7 +29,7 @@ pub use self::fetch_plan::{
 pub use self::fetch_sessions::{Served, SessionRequest};
 pub use self::future_log::FutureLog;
 pub use self::local::Partition;
-pub use self::parked_fetches::{Waiter, WakeOn};
+pub use self::parked_fetches::{ParkedFetches, Waiter, WakeOn};
 pub use self::partitions::{
     Appended, ControllerRequests, HighWatermarks, Partitions, Replication, RoleChange, Slot,
     TopicLogs, WantedIsr,

@@ -1,6 +1,10 @@
 //! Messages described as data, for tests and tools. The description comes from the same declaration
 //! as the code.
 
+use bytes::{BufMut, Bytes};
+
+use super::{EncodeError, Encoder, Fields};
+
 /// An inclusive range of versions; empty if `min > max`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Versions {
@@ -87,6 +91,31 @@ pub struct StoredRecord {
     pub newest: i16,
     /// The first version of the value with compact lengths and tagged fields.
     pub flexible_from: i16,
+}
+
+impl StoredRecord {
+    /// Encodes the key of a record type.
+    ///
+    /// # Errors
+    /// A text is too long.
+    pub fn key(kind: i16, key: &impl Fields) -> Result<Bytes, EncodeError> {
+        numbered(kind, false, key)
+    }
+
+    /// Encodes a value whose version 0 is flexible.
+    ///
+    /// # Errors
+    /// A text is too long.
+    pub fn first_value(value: &impl Fields) -> Result<Bytes, EncodeError> {
+        numbered(0, true, value)
+    }
+}
+
+fn numbered(number: i16, flexible: bool, body: &impl Fields) -> Result<Bytes, EncodeError> {
+    let mut out = Encoder::default();
+    out.fields().put_i16(number);
+    body.encode_body(0, flexible, &mut out)?;
+    Ok(out.into_bytes().unwrap_or_default())
 }
 
 /// An API, with the versions that klog can encode and decode.

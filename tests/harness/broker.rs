@@ -344,7 +344,8 @@ fn kafka_properties(data: &Path, address: &str, settings: &Settings, fixed: bool
         "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://{address},CONTROLLER://{controller}\n\
          controller.listener.names=CONTROLLER\nadvertised.listeners=PLAINTEXT://{address}\n\
          {quorum}\nlog.dirs={}\n\
-         log.initial.task.delay.ms=100\noffsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\n\
+         log.initial.task.delay.ms=100\nshare.coordinator.state.topic.replication.factor=1\nshare.coordinator.state.topic.min.isr=1\n\
+         offsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\n\
          transaction.state.log.min.isr=1\n",
         data.display()
     );

@@ -20,6 +20,9 @@ use crate::wire::api_versions::{
     ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
 
+/// Clients push metrics only to a node that can show them.
+const TELEMETRY: [i16; 2] = [71, 72];
+
 pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
     let request = &call.request;
     let is_valid = call.version < 3
@@ -42,6 +45,13 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
     }
     tracing::debug!(peer = %call.origin.peer, client_id = ?call.client_id, name = &*request.client_software_name,
         version = &*request.client_software_version, "client");
+    if call.node.config.metrics_listener.is_some() {
+        call.node.telemetry.connected(
+            call.origin.peer,
+            &request.client_software_name,
+            &request.client_software_version,
+        );
+    }
     let image = call.node.image();
     let status = call.node.store.status();
     let finalized_features = BROKER_FEATURES.iter().filter_map(|(name, ..)| {
@@ -83,7 +93,9 @@ fn api_keys(node: &Node, origin: &Origin) -> Vec<ApiVersion> {
     if origin.is_for_controller {
         return Served::by_controllers().map(api).collect();
     }
-    let served = Served::by_brokers().map(api).collect();
+    let has_metrics = node.config.metrics_listener.is_some();
+    let served = Served::by_brokers().filter(|it| has_metrics || !TELEMETRY.contains(&it.api.key));
+    let served = served.map(api).collect();
     match &node.cluster {
         Some(cluster) => with_forwarded(served, &cluster.controller_versions()),
         None => served,

@@ -1,5 +1,5 @@
 //! DescribeConfigs (key 32), v1 to v4. The configs of topics (2), of this broker (4), of groups
-//! (32), and the broker's log levels (8). An empty broker name means the configs set on all brokers
+//! (32), of subscriptions to clients' metrics (16), and the broker's log levels (8). An empty broker name means the configs set on all brokers
 //! at run time. Groups need not exist. v3: types and documentation.
 //!
 //! A request that names the broker config `klog.version` gets the version of this broker. No list has
@@ -7,8 +7,8 @@
 
 use super::common::api_error::{ApiError, error_fields};
 use super::common::config_entries::{
-    BROKER, BROKER_LOGGER, ConfigEntry, TOPIC, broker_entries, check_broker, check_group,
-    dynamic_defaults, group_entries, topic_entries,
+    BROKER, BROKER_LOGGER, CLIENT_METRICS, ConfigEntry, TOPIC, broker_entries, check_broker,
+    check_group, client_metrics_entries, dynamic_defaults, group_entries, topic_entries,
 };
 use super::common::trash;
 use crate::api::dispatch::Call;
@@ -42,6 +42,8 @@ fn describe(
     let found = match resource.resource_type {
         TOPIC => topic(node, &resource.resource_name),
         BROKER => broker(node, &resource.resource_name),
+        CLIENT_METRICS => client_metrics_entries(&node.image(), &resource.resource_name)
+            .map(|entries| entries.into_iter().map(result).collect()),
         GROUP => group(node, &resource.resource_name),
         BROKER_LOGGER => check_broker(node.config.node_id, &resource.resource_name)
             .map(|()| node.loggers.all().into_iter().map(logger).collect()),

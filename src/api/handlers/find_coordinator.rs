@@ -1,6 +1,6 @@
 //! FindCoordinator (key 10), v0 to v6. The coordinator of a group (key type 0) or transactional id
 //! (1) is the leader of its partition of `__consumer_offsets` or `__transaction_state`. The request
-//! creates the topic if necessary. v4: several keys (KIP-699).
+//! creates the topic if necessary. v4: several keys (KIP-699). v6: the share coordinator (2).
 
 use std::sync::Arc;
 
@@ -10,17 +10,20 @@ use super::common::api_error::{ApiError, error_fields};
 use crate::api::authorization::{Access, Checked, Guarded, take_refused};
 use crate::api::dispatch::Call;
 use crate::api::node::Node;
-use crate::api::table::{FIND_GROUP, FIND_TRANSACTION};
+use crate::api::table::{FIND_GROUP, FIND_SHARE_STATE, FIND_TRANSACTION};
+use crate::auth::CLUSTER_NAME;
 use crate::base::ErrorCode;
 use crate::coordinator::CoordinatorTopic;
 use crate::meta::Image;
 use crate::net::ListenerName;
 use crate::server::Reply;
 use crate::server::endpoints::endpoint;
+use crate::share::ShareKey;
 use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse};
 
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
+const SHARE: i8 = 2;
 
 pub fn handle(call: Call<FindCoordinatorRequest>) -> Reply<FindCoordinatorResponse> {
     let Call { node, origin, version, request, .. } = call;
@@ -29,7 +32,7 @@ pub fn handle(call: Call<FindCoordinatorRequest>) -> Reply<FindCoordinatorRespon
         return Reply::ready(FindCoordinatorResponse::default());
     }
     Reply::later(async move {
-        let topic = create_topic(&node, request.key_type).await;
+        let topic = create_topic(&node, request.key_type, version).await;
         let image = node.image();
         let coordinator = |key: ByteString| {
             let topic = topic.as_ref().copied().map_err(ApiError::clone);
@@ -53,10 +56,15 @@ pub fn handle(call: Call<FindCoordinatorRequest>) -> Reply<FindCoordinatorRespon
 }
 
 /// The topic for this type of key, which exists then.
-async fn create_topic(node: &Arc<Node>, key_type: i8) -> Result<CoordinatorTopic, ApiError> {
+async fn create_topic(
+    node: &Arc<Node>,
+    key_type: i8,
+    version: i16,
+) -> Result<CoordinatorTopic, ApiError> {
     let topic = match key_type {
         GROUP => CoordinatorTopic::Offsets,
         TRANSACTION => CoordinatorTopic::Transactions,
+        SHARE if version >= 6 => CoordinatorTopic::Shares,
         other => {
             let message = format!("unknown key type {other}");
             return Err(ApiError::new(ErrorCode::InvalidRequest, message));
@@ -69,6 +77,7 @@ async fn create_topic(node: &Arc<Node>, key_type: i8) -> Result<CoordinatorTopic
                 let key = match topic {
                     CoordinatorTopic::Offsets => "offsets.topic.replication.factor",
                     CoordinatorTopic::Transactions => "transaction.state.log.replication.factor",
+                    CoordinatorTopic::Shares => "share.coordinator.state.topic.replication.factor",
                 };
                 tracing::warn!(
                     "cannot create {}, and clients wait for it: start more brokers, or lower {key}",
@@ -90,6 +99,12 @@ fn find(
     topic: CoordinatorTopic,
     id: &str,
 ) -> CoordinatorAddress {
+    if topic == CoordinatorTopic::Shares && ShareKey::parse(id).is_none() {
+        return Err(ApiError::new(
+            ErrorCode::InvalidRequest,
+            "the key must be GROUP:TOPIC_ID:PARTITION",
+        ));
+    }
     let unavailable = |message| ApiError::new(ErrorCode::CoordinatorNotAvailable, message);
     let leader = topic
         .leader_for(image, id)
@@ -114,6 +129,7 @@ impl Guarded for FindCoordinatorRequest {
         let right = match self.key_type {
             GROUP => FIND_GROUP,
             TRANSACTION => FIND_TRANSACTION,
+            SHARE if access.version >= 6 => FIND_SHARE_STATE,
             // The handler refuses other types.
             _ => return Checked::Allowed,
         };
@@ -129,7 +145,10 @@ impl Guarded for FindCoordinatorRequest {
                 }),
             };
         }
-        let refused = take_refused(&mut self.coordinator_keys, |key| access.check(right, key));
+        let is_share = self.key_type == SHARE;
+        let refused = take_refused(&mut self.coordinator_keys, |key| {
+            access.check(right, if is_share { CLUSTER_NAME } else { key })
+        });
         if refused.is_empty() {
             return Checked::Allowed;
         }

@@ -1,7 +1,7 @@
 //! ListConfigResources (key 74), v0 to v1. The resources that DescribeConfigs knows. v0 lists
-//! client metrics, of which klog has none. v1: resource types; an empty list means all.
+//! the subscriptions to clients' metrics. v1: resource types; an empty list means all.
 
-use super::common::config_entries::{BROKER, BROKER_LOGGER, TOPIC};
+use super::common::config_entries::{BROKER, BROKER_LOGGER, CLIENT_METRICS, TOPIC};
 use crate::api::dispatch::Call;
 use crate::base::ErrorCode;
 use crate::meta::GROUP_RESOURCE as GROUP;
@@ -10,7 +10,6 @@ use crate::wire::list_config_resources::{
     ConfigResource, ListConfigResourcesRequest, ListConfigResourcesResponse,
 };
 
-const CLIENT_METRICS: i8 = 16;
 const ALL: [i8; 5] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP];
 
 pub fn handle(call: Call<ListConfigResourcesRequest>) -> Reply<ListConfigResourcesResponse> {

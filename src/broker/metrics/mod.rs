@@ -5,6 +5,7 @@
 //! them. One scrape runs at a time, on the blocking pool; its cost is limited, and so is the number
 //! of its series.
 
+mod clients;
 mod cluster;
 mod group_lag;
 mod groups;
@@ -13,6 +14,7 @@ mod logs;
 mod process;
 mod requests;
 mod row_limit;
+mod shares;
 mod token;
 mod writer;
 
@@ -220,6 +222,8 @@ impl Collector for Scrape {
         requests::write(&mut writer, &node)?;
         logs::write(&mut writer, &node, &mut state.topics)?;
         cluster::write(&mut writer, &node)?;
+        shares::write(&mut writer, &node)?;
+        clients::write(&mut writer, &node)?;
         groups::write(&mut writer, &node, &mut state.groups)
     }
 }

@@ -209,7 +209,7 @@ impl Admin {
     }
 }
 
-fn entries(result: &DescribeConfigsResult) -> Vec<ConfigEntry> {
+pub(super) fn entries(result: &DescribeConfigsResult) -> Vec<ConfigEntry> {
     let entry = |c: &DescribeConfigsResourceResult| ConfigEntry {
         name: c.name.to_string(),
         value: c.value.as_ref().map(ToString::to_string),
@@ -223,7 +223,7 @@ fn entries(result: &DescribeConfigsResult) -> Vec<ConfigEntry> {
     out
 }
 
-fn alterable(change: &ConfigChange) -> AlterableConfig {
+pub(super) fn alterable(change: &ConfigChange) -> AlterableConfig {
     AlterableConfig {
         name: change.name.as_str().into(),
         config_operation: match change.op {

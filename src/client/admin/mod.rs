@@ -12,6 +12,7 @@ mod coordinator;
 mod features;
 mod first_records;
 mod groups;
+mod named_configs;
 mod partitions;
 mod quorum;
 mod quotas;
@@ -37,7 +38,9 @@ pub use features::{FeatureDowngrade, FeatureUpdate};
 pub use first_records::{FirstRecord, OffsetRange};
 pub use groups::{
     GroupDescription, GroupListing, GroupMember, GroupState, GroupType, MemberAssignment,
+    ShareOffset,
 };
+pub use named_configs::ConfigOwner;
 pub use partitions::{ActiveProducer, ListedOffset, OffsetSpec, Reassignment};
 pub use quorum::{QuorumDescription, QuorumEndpoint, QuorumReplica};
 pub use quotas::ClientQuota;

@@ -43,6 +43,7 @@ impl GroupCoordinator {
             }
             self.revert_to_classic(coordinated);
             match &mut coordinated.group {
+                Group::Share(_) => failed(ErrorCode::InconsistentGroupProtocol),
                 Group::Consumer(group) => {
                     let settings = &self.classic_settings;
                     Some(group.join(join, settings, &topics, now, &mut changes.records))
@@ -83,6 +84,9 @@ impl GroupCoordinator {
         // The outcome of the write does not matter here: a classic group stores assignments as an
         // effect and replies after that, and a consumer group has stored them already.
         let _ = self.update_group(&found, |coordinated, changes| match &mut coordinated.group {
+            Group::Share(_) => {
+                drop(sender.send((SyncGroupReply::failed(ErrorCode::UnknownMemberId), None)))
+            }
             Group::Consumer(group) => {
                 let durable = coordinated.leadership.until_committed();
                 drop(sender.send((group.sync(&sync, &topics, now), durable)));
@@ -110,6 +114,7 @@ impl GroupCoordinator {
         let (now, topics) = (self.now(), self.topics());
         let (done, written) =
             self.update_group(&found, |coordinated, changes| match &mut coordinated.group {
+                Group::Share(_) => Err(ErrorCode::UnknownMemberId),
                 Group::Classic(group) => group.heartbeat(member, instance, generation, now),
                 Group::Consumer(group) => {
                     let records = &mut changes.records;
@@ -135,6 +140,7 @@ impl GroupCoordinator {
         let (results, written) = self.update_group(&found, |coordinated, changes| {
             let members = leaving.iter();
             match &mut coordinated.group {
+                Group::Share(_) => members.map(|_| Err(ErrorCode::UnknownMemberId)).collect(),
                 Group::Classic(group) => {
                     members.map(|member| group.leave(member, now, &mut changes.effects)).collect()
                 }

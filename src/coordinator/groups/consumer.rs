@@ -75,6 +75,10 @@ impl GroupCoordinator {
         let (topics, now) = (self.topics_for(is_seen), self.now());
         let session_timeout_ms = self.consumer_session_ms(coordinated.group.id());
         let classic = match &mut coordinated.group {
+            Group::Share(group) => {
+                let message = format!("Group {} is not a consumer group.", group.id());
+                return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
+            }
             Group::Classic(group) => group,
             Group::Consumer(group) => {
                 group.set_session_timeout(session_timeout_ms);

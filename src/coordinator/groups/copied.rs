@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::group::{Heartbeat, JoinGroup, SyncGroup};
+use crate::group::{Heartbeat, JoinGroup, ShareHeartbeat, SyncGroup};
 
 pub fn text(text: &ByteString) -> ByteString {
     ByteString::from(&**text)
@@ -22,6 +22,16 @@ pub fn heartbeat(heartbeat: Heartbeat) -> Heartbeat {
         topics: heartbeat.topics.map(|topics| topics.iter().map(text).collect()),
         pattern: heartbeat.pattern.as_ref().map(text),
         assignor: heartbeat.assignor.as_ref().map(text),
+        client_id: text(&heartbeat.client_id),
+        ..heartbeat
+    }
+}
+
+pub fn share_heartbeat(heartbeat: ShareHeartbeat) -> ShareHeartbeat {
+    ShareHeartbeat {
+        member_id: text(&heartbeat.member_id),
+        rack: heartbeat.rack.as_ref().map(text),
+        topics: heartbeat.topics.map(|topics| topics.iter().map(text).collect()),
         client_id: text(&heartbeat.client_id),
         ..heartbeat
     }

@@ -10,6 +10,8 @@ use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 /// A group of either protocol.
 #[derive(Debug)]
 pub enum GroupDescription {
+    /// See [`GroupCoordinator::share_group`].
+    Share,
     Classic(ClassicGroupDescription),
     Consumer(ConsumerGroupDescription),
 }
@@ -34,6 +36,7 @@ impl GroupCoordinator {
     ) -> Result<(Option<GroupDescription>, Durable), ErrorCode> {
         let partition = self.partition(id)?;
         let described = partition.find(id).map(|found| match &found.lock().group {
+            Group::Share(_) => GroupDescription::Share,
             Group::Classic(group) => GroupDescription::Classic(group.describe()),
             Group::Consumer(group) => GroupDescription::Consumer(group.describe()),
         });

@@ -119,6 +119,7 @@ impl GroupCoordinator {
     fn serve(&self, loaded: LoadedPartition, image: &Image) {
         let (now, settings) = (self.now(), self.classic_settings);
         let LoadedPartition {
+            share_groups,
             leadership,
             classic_groups,
             consumer_groups,
@@ -133,6 +134,10 @@ impl GroupCoordinator {
             let new = CoordinatedGroup::new(group, leadership.clone());
             CoordinatedGroup { offsets, stored: true, ..new }
         };
+        for (id, mut group) in share_groups {
+            group.restart_sessions(self.share_session_ms(&id), now);
+            groups.push(with_offsets(Group::Share(group)));
+        }
         for (id, record) in classic_groups {
             let group = ClassicGroup::load(id, settings, &record, now);
             groups.push(with_offsets(Group::Classic(group)));

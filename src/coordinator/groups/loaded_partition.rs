@@ -10,7 +10,7 @@ use crate::coordinator::relocation::{MisplacedRecords, is_moved};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
 use crate::group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
-    RecordError,
+    RecordError, ShareGroup, ShareGroupRecord,
 };
 use crate::record::{Batch, records};
 
@@ -18,6 +18,7 @@ use crate::record::{Batch, records};
 pub(super) struct LoadedPartition {
     pub leadership: Leadership,
     partitioner: IdPartitioner,
+    pub share_groups: BTreeMap<ByteString, ShareGroup>,
     pub classic_groups: BTreeMap<ByteString, ClassicGroupRecord>,
     pub consumer_groups: BTreeMap<ByteString, ConsumerGroup>,
     pub offsets: BTreeMap<ByteString, CommittedOffsets>,
@@ -37,6 +38,7 @@ impl LoadedPartition {
         LoadedPartition {
             leadership,
             partitioner,
+            share_groups: BTreeMap::new(),
             classic_groups: BTreeMap::new(),
             consumer_groups: BTreeMap::new(),
             offsets: BTreeMap::new(),
@@ -102,6 +104,15 @@ impl LoadedPartition {
         settings: &ConsumerGroupSettings,
     ) {
         match record {
+            CoordinatorRecord::Share(id, ShareGroupRecord::Group(None)) => {
+                drop(self.share_groups.remove(&id))
+            }
+            CoordinatorRecord::Share(id, record) => {
+                if !record.is_tombstone() || self.share_groups.contains_key(&id) {
+                    let group = self.share_groups.entry(id.clone());
+                    group.or_insert_with(|| ShareGroup::new(id)).replay(&record);
+                }
+            }
             CoordinatorRecord::Group(id, Some(group)) => {
                 self.classic_groups.insert(id, group);
             }

@@ -18,6 +18,7 @@ mod misplaced_offsets;
 mod offsets;
 mod partition;
 mod relocate;
+mod share;
 mod store;
 mod timer;
 mod update;
@@ -31,6 +32,7 @@ pub use self::copied::text as copy_text;
 pub use self::describe::GroupDescription;
 pub use self::misplaced_offsets::MisplacedOffsets;
 pub use self::offsets::{CommittedInGroup, OffsetCommit, OffsetsTransaction, existing_partition};
+pub use self::share::{Outcomes, PendingChange};
 
 use self::image_topics::ImageVersions;
 use self::partition::{CoordinatedGroup, GroupPartition, SharedGroup};

@@ -169,6 +169,7 @@ impl GroupCoordinator {
 
     fn check_committer(&self, group: &mut Group, commit: &OffsetCommit) -> Result<(), ErrorCode> {
         match group {
+            Group::Share(_) => Err(ErrorCode::GroupIdNotFound),
             Group::Classic(group) => group.check_commit(&commit.by, self.now()),
             Group::Consumer(group) => {
                 let partitions = commit.offsets.iter().map(|(partition, _)| partition);
@@ -247,6 +248,9 @@ impl GroupCoordinator {
     ) -> Result<(Vec<ErrorCode>, Durable), ErrorCode> {
         let found = self.partition(group)?.find(group).ok_or(ErrorCode::GroupIdNotFound)?;
         let mut coordinated = found.lock();
+        if matches!(coordinated.group, Group::Share(_)) {
+            return Err(ErrorCode::GroupIdNotFound);
+        }
         let is_consumer = coordinated.group.protocol_type().is_none_or(|kind| kind == "consumer");
         if !coordinated.group.is_empty() && !is_consumer {
             return Err(ErrorCode::NonEmptyGroup);

@@ -56,6 +56,10 @@ impl CoordinatedGroup {
     pub fn tombstones(&self) -> Vec<CoordinatorRecord> {
         let id = self.group.id();
         match &self.group {
+            Group::Share(group) => {
+                let records = group.to_tombstones().into_iter();
+                records.map(|record| CoordinatorRecord::Share(id.clone(), record)).collect()
+            }
             Group::Classic(_) => vec![CoordinatorRecord::Group(id.clone(), None)],
             Group::Consumer(group) => {
                 let records = group.to_tombstones().into_iter();

@@ -82,6 +82,13 @@ impl GroupCoordinator {
         let now = self.now();
         let ((), written) =
             self.update_group(&found, |coordinated, changes| match &mut coordinated.group {
+                Group::Share(group) => {
+                    let mut records = Vec::new();
+                    group.on_time(now, &mut records);
+                    let records =
+                        records.into_iter().map(|it| CoordinatorRecord::Share(id.clone(), it));
+                    coordinated.unwritten.extend(records);
+                }
                 Group::Classic(group) => group.on_time(now, &mut changes.effects),
                 Group::Consumer(group) => group.on_time(now, &mut changes.records),
             });
@@ -107,6 +114,9 @@ impl GroupCoordinator {
     fn expire_in(&self, partition: &GroupPartition, found: &SharedGroup) {
         let (now, retention_ms) = (self.now(), self.storage.config.offsets_retention_ms);
         let mut coordinated = found.lock();
+        if matches!(coordinated.group, Group::Share(_)) {
+            return self.forget_deleted_topics(&mut coordinated);
+        }
         let id = coordinated.group.id().clone();
         let expired = coordinated.offsets.expired(&coordinated.group, retention_ms, now.wall_ms);
         let none_left = expired.len() == coordinated.offsets.iter().count()

@@ -7,7 +7,6 @@ mod control;
 pub mod json;
 mod retired_records;
 mod schema;
-mod share_groups;
 mod streams_groups;
 
 use std::sync::LazyLock;
@@ -41,14 +40,10 @@ pub enum Secrets {
 }
 
 static GROUPS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| {
-    let shown_only = retired_records::OF_GROUPS
-        .into_iter()
-        .chain(share_groups::OF_GROUPS)
-        .chain(streams_groups::OF_GROUPS);
+    let shown_only = retired_records::OF_GROUPS.into_iter().chain(streams_groups::OF_GROUPS);
     crate::group::stored().into_iter().chain(shown_only.map(first_version)).collect()
 });
-static SHARES: LazyLock<Vec<StoredRecord>> =
-    LazyLock::new(|| share_groups::OF_STATE.into_iter().map(first_version).collect());
+static SHARES: LazyLock<Vec<StoredRecord>> = LazyLock::new(crate::share::stored);
 static TRANSACTIONS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| vec![crate::txn::stored()]);
 
 fn first_version((kind, key, value): (i16, &'static Schema, &'static Schema)) -> StoredRecord {

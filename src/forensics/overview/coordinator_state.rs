@@ -36,6 +36,7 @@ impl Groups {
     fn note(&mut self, entry: CoordinatorRecord) {
         match entry {
             CoordinatorRecord::Group(group, Some(_)) => drop(self.known.insert(group, false)),
+            CoordinatorRecord::Share(..) => {}
             CoordinatorRecord::Consumer(group, ConsumerGroupRecord::Group(Some(_))) => {
                 self.known.insert(group, true);
             }

@@ -10,7 +10,7 @@ use super::{Partitions, Slot, TopicLogs, recovery_totals};
 use crate::base::{
     LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
 };
-use crate::config::TopicConfig;
+use crate::config::{DEAD_LETTERS_ENABLED, TopicConfig};
 use crate::log::{OpenError, RecoveryReport};
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
@@ -386,7 +386,8 @@ fn log_unused_configs(topics: &[&Arc<Topic>], image: &Image) {
     let mut unused = BTreeSet::new();
     for topic in topics {
         for (key, value) in overrides(topic, image) {
-            if !matches!(TopicConfig::default().take(&key, &value), Some(Ok(()))) {
+            let is_taken = matches!(TopicConfig::default().take(&key, &value), Some(Ok(())));
+            if !is_taken && key != DEAD_LETTERS_ENABLED {
                 unused.insert(format!("{key}={value}"));
             }
         }

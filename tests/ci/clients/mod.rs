@@ -7,5 +7,6 @@ mod perf;
 mod racks;
 mod records;
 mod streams;
+mod telemetry;
 mod topics;
 mod two_brokers;

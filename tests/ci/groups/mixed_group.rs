@@ -283,13 +283,9 @@ impl Stored {
             .get_or_insert_with(|| librdkafka::consumer(&config(address), "__consumer_offsets", 1));
         while let Some(record) = librdkafka::next(reader, Duration::from_millis(20)) {
             let key = record.key.expect("a key").into();
-            match CoordinatorRecord::decode(key, record.value.map(Into::into))
-                .expect("a group's record")
-            {
-                CoordinatorRecord::Group(_, group) => self.newest = group.or(self.newest.take()),
-                CoordinatorRecord::Offset(..)
-                | CoordinatorRecord::Consumer(..)
-                | CoordinatorRecord::Unknown(_) => {}
+            let decoded = CoordinatorRecord::decode(key, record.value.map(Into::into));
+            if let CoordinatorRecord::Group(_, group) = decoded.expect("a group's record") {
+                self.newest = group.or(self.newest.take());
             }
         }
         self.newest.as_ref()

@@ -6,3 +6,5 @@ mod consumer_protocol;
 mod kills;
 mod mixed;
 mod mixed_group;
+pub mod share;
+pub mod share_requests;

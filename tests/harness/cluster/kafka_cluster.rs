@@ -181,12 +181,13 @@ impl KafkaCluster {
         })
     }
 
-    /// The index of the broker that coordinates a group (type 0) or a transactional id (type 1), as
+    /// The index of the broker that coordinates a group (type 0), a transactional id (1) or a share partition (2), as
     /// the broker `asked` knows it.
     pub fn coordinator(&self, asked: usize, key: &str, key_type: i8) -> Option<usize> {
         let coordinator_keys = vec![key.into()];
         let request = FindCoordinatorRequest { coordinator_keys, key_type, ..Default::default() };
-        let mut response = Raw::connect(&self.brokers[asked].address).call(4, &request);
+        let version = if key_type == 2 { 6 } else { 4 };
+        let mut response = Raw::connect(&self.brokers[asked].address).call(version, &request);
         let found = response.coordinators.remove(0);
         self.brokers.iter().position(|it| found.error_code == 0 && it.id == found.node_id)
     }

@@ -5,6 +5,7 @@
 //	golang franz-go|sarama member BOOTSTRAP GROUP TOPIC ASSIGNOR   is a member of a consumer group until SIGTERM
 //	golang franz-go|sarama login BOOTSTRAP MECHANISM USER PASSWORD   prints the topics, one a line
 //	golang franz-go token BOOTSTRAP CA_FILE ID HMAC   logs in with a delegation token over TLS, and prints the topics
+//	golang franz-go share BOOTSTRAP GROUP TOPIC COUNT   prints and accepts COUNT values in a share group
 //	golang franz-go transact BOOTSTRAP   carries out the commands on stdin: see Transactor.java
 //	golang franz-go transform BOOTSTRAP GROUP SOURCE TARGET PARTITIONS TRANSACTIONAL_ID INSTANCE   see Transformer.java
 //
@@ -47,6 +48,10 @@ func main() {
 	}
 	if len(os.Args) == 7 && os.Args[1] == "franz-go" && os.Args[2] == "token" {
 		tokenLogin(os.Args[3], os.Args[4], os.Args[5], os.Args[6])
+		return
+	}
+	if len(os.Args) == 7 && os.Args[1] == "franz-go" && os.Args[2] == "share" {
+		franzGoShare(os.Args[3], os.Args[4], os.Args[5], int(number(os.Args[6])))
 		return
 	}
 	if len(os.Args) == 4 && os.Args[1] == "franz-go" && os.Args[2] == "transact" {

@@ -26,6 +26,7 @@ mod repair;
 mod round_trip;
 mod serve;
 mod serve_cluster;
+mod share;
 mod simulate;
 mod tables;
 mod terminal;

@@ -18,6 +18,7 @@ use clap::Subcommand;
 pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
+use crate::cmd::named_configs;
 use crate::logging::LogArgs;
 use crate::survey::address;
 use crate::values;
@@ -54,6 +55,7 @@ enum Command {
     Elect(elect::Args),
     Recover(recover::Args),
     Disks(disks::Args),
+    Telemetry(named_configs::TelemetryArgs),
     Scrub(scrub::Args),
 }
 
@@ -74,6 +76,7 @@ async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         Some(Command::Elect(args)) => elect::run(args).await,
         Some(Command::Recover(args)) => recover::run(args).await,
         Some(Command::Disks(args)) => disks::run(args).await,
+        Some(Command::Telemetry(args)) => named_configs::of_subscriptions(args).await,
         Some(Command::Scrub(args)) => scrub::run(args, log).await,
     }
 }

@@ -41,6 +41,21 @@ pub struct Args {
     #[arg(short, long, value_name = "GROUP", value_parser = NonEmptyStringValueParser::new())]
     pub group: Option<String>,
 
+    /// Take records as from a queue: GROUP is a share group
+    ///
+    /// Any number of members can read one partition. klog accepts a record after it has written it.
+    /// -o counts only for a topic that the group has never read, and -e ends when the group has
+    /// finished all records.
+    #[arg(long, conflicts_with_all = ["regex", "commit", "assignor", "static_id", "partition", "reset", "until", "isolation", "key_regex", "value_regex", "header_regex"])]
+    pub share: bool,
+
+    /// Run a shell command for each record, with the value on stdin
+    ///
+    /// Exit code 0 accepts the record, 75 releases it for another attempt, and any other rejects it.
+    /// If the shell cannot run the command, klog releases the record and exits.
+    #[arg(long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format"])]
+    pub exec: Option<String>,
+
     /// When to commit offsets [default: auto]
     #[arg(long, value_enum, value_name = "WHEN")]
     pub commit: Option<Commit>,
@@ -157,6 +172,7 @@ impl Args {
     /// A usage error.
     pub fn check_group(&self, has_group: bool) -> anyhow::Result<()> {
         let group_options = [
+            ("--share", self.share),
             ("--commit", self.commit.is_some()),
             ("--assignor", self.assignor.is_some()),
             ("--static-id", self.static_id.is_some()),

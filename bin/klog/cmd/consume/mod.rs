@@ -7,6 +7,7 @@ mod open_ranges;
 mod partition_reader;
 mod print;
 mod range;
+mod share_reader;
 mod topics;
 
 use std::time::Duration;
@@ -26,6 +27,7 @@ use filter::Filter;
 use group_reader::GroupReader;
 use partition_reader::PartitionReader;
 use print::{Printer, Style};
+use share_reader::ShareReader;
 
 /// How soon klog finds new partitions and new topics that match a pattern.
 const METADATA_MAX_AGE: Duration = Duration::from_secs(5);
@@ -45,17 +47,18 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
     // Usage errors come before the search for a broker.
     args.check_topics()?;
     let mut printer = printer(&args)?;
-    let mut reader = tokio::select! {
+    let reader = tokio::select! {
         reader = Reader::start(&args, client_config, config) => reader?,
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
     };
-    match &mut reader {
-        Reader::Partitions(reader) => {
+    match reader {
+        Reader::Share(reader) => reader.run(&mut printer, &signals).await?,
+        Reader::Partitions(mut reader) => {
             let ended = reader.print_all(&mut printer, &mut signals).await;
             printer.finish()?;
             ended?;
         }
-        Reader::Group(reader) => {
+        Reader::Group(mut reader) => {
             let ended = reader.print_all(&mut printer, &mut signals, shown).await;
             let left = reader.leave(&mut printer, ended.is_err()).await;
             ended.and(left)?;
@@ -70,6 +73,8 @@ enum Reader {
     Partitions(PartitionReader),
     /// Reads the partitions that a group assigns.
     Group(Box<GroupReader>),
+    /// Takes the records that a share group gives it.
+    Share(Box<ShareReader>),
 }
 
 impl Reader {
@@ -79,7 +84,10 @@ impl Reader {
         config: ConsumerConfig,
     ) -> anyhow::Result<Reader> {
         let client: Client = connect::connect(client, args.client.patience()).await?;
-        Ok(match config.group.id {
+        Ok(match &config.group.id {
+            Some(group) if args.share => {
+                Reader::Share(Box::new(ShareReader::start(args, &client, group).await?))
+            }
             None => Reader::Partitions(PartitionReader::start(args, &client, config).await?),
             Some(_) => Reader::Group(Box::new(GroupReader::start(args, &client, config).await?)),
         })

@@ -6,6 +6,7 @@ use klog::client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation,
 use serde::Serialize;
 
 use super::refusal;
+use super::share;
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
 use crate::exit::advise;
@@ -96,11 +97,7 @@ pub async fn idle_offsets(admin: &Admin, group: &str) -> anyhow::Result<GroupOff
             Err(error) => return Err(explain(error)),
         }
     }
-    let mut offsets = GroupOffsets::new();
-    for (_, committed) in admin.list_group_offsets(&names, true).await {
-        offsets = committed.map_err(explain)?;
-    }
-    Ok(offsets)
+    share::offsets(admin, group, true).await.map_err(explain)
 }
 
 /// Commits the `wanted` offsets, clamped to the logs, and prints the changes. With `dry_run` it
@@ -142,6 +139,12 @@ pub async fn commit(
         rows.finish()?;
         note("nothing was committed, because of --dry-run");
         return Ok(());
+    }
+    if share::is_share_group(admin, group).await {
+        let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
+        admin.alter_share_offsets(group, &starts).await.map_err(explain)?;
+        partitions.iter().filter_map(change).try_for_each(|change| rows.push(change))?;
+        return rows.finish();
     }
     for (partition, result) in admin.alter_group_offsets(group, &wanted).await.map_err(explain)? {
         match result {

@@ -2,10 +2,11 @@
 
 use klog::base::ErrorCode;
 use klog::base::quoted;
-use klog::client::{ClientError, GroupOffsets};
+use klog::client::ClientError;
 
 use super::change::GroupChange;
 use super::refusal;
+use super::share;
 use crate::admin_args::{Common, Destroy, admin};
 use crate::cluster::Partition;
 use crate::connect::explain;
@@ -43,10 +44,8 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             return Err(refusal::refused(&admin, group, error).await);
         }
     }
-    let mut committed = GroupOffsets::new();
-    for (_, offsets) in admin.list_group_offsets(&names, false).await {
-        committed = offsets.map_err(explain)?;
-    }
+    let mut committed = share::offsets(&admin, group, false).await.map_err(explain)?;
+    let all = committed.clone();
     for topic in &args.topic {
         if !committed.keys().any(|partition| topic.has(partition)) {
             let topic = &topic.topic;
@@ -65,7 +64,12 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let offsets = count(committed.len(), "offset");
         args.destroy.confirm(&format!("delete {offsets} of group {group}")).await?;
         let partitions: Vec<Partition> = committed.keys().cloned().collect();
-        let deletions = admin.delete_group_offsets(group, &partitions).await.map_err(explain)?;
+        let deletions = match share::is_share_group(&admin, group).await {
+            true => {
+                share::delete_topics(&admin, group, &committed, &all).await.map(|()| Vec::new())?
+            }
+            false => admin.delete_group_offsets(group, &partitions).await.map_err(explain)?,
+        };
         for (partition, deletion) in deletions {
             if let Err(error) = deletion {
                 committed.remove(&partition);

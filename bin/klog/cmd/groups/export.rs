@@ -4,6 +4,7 @@ use klog::client::Admin;
 
 use super::offset_line::OffsetLine;
 use super::refusal;
+use super::share;
 use crate::admin_args::client;
 use crate::client_args::ClientArgs;
 use crate::connect::explain;
@@ -36,8 +37,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
     }
     let mut out = Stdout::new();
-    for (group, offsets) in admin.list_group_offsets(&names, true).await {
-        for ((topic, partition), committed) in offsets.map_err(explain)? {
+    for group in names {
+        for ((topic, partition), committed) in
+            share::offsets(&admin, &group, true).await.map_err(explain)?
+        {
             let line = OffsetLine {
                 group: &group,
                 topic: &topic,

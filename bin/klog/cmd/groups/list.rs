@@ -86,7 +86,9 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
     let names: Vec<String> = listed
         .iter()
-        .filter(|group| group.kind.as_ref().is_none_or(is_described))
+        .filter(|group| {
+            group.kind.as_ref().is_none_or(|it| *it == GroupType::Share || is_described(it))
+        })
         .map(|group| group.group.clone())
         .collect();
     let described: BTreeMap<String, _> = admin.describe_groups(&names).await.into_iter().collect();
@@ -100,7 +102,18 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         false => "no group is in this state: `klog groups list` shows all".to_owned(),
     };
     if args.lag {
-        let lags = total_lags(&admin, &names).await?;
+        let is_share = |name: &String| {
+            described
+                .get(name)
+                .is_some_and(|it| it.as_ref().is_ok_and(|it| it.kind == GroupType::Share))
+        };
+        let (shared, others): (Vec<String>, Vec<String>) = names.into_iter().partition(is_share);
+        let mut lags = total_lags(&admin, &others).await?;
+        for group in shared {
+            let offsets = admin.list_share_offsets(&group).await.map_err(explain)?;
+            let lag = offsets.values().filter_map(|it| it.lag).reduce(|sum, lag| sum + lag);
+            lags.extend(lag.map(|lag| (group, lag)));
+        }
         let mut rows = Rows::new(args.common.format);
         for group in groups {
             let lag = lags.get(&group.group).copied();

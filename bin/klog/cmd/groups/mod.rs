@@ -14,11 +14,13 @@ mod offset_line;
 mod offsets;
 mod refusal;
 mod reset;
+mod share;
 mod state;
 
 use clap::Subcommand;
 
 use crate::admin_args;
+use crate::cmd::named_configs;
 use crate::logging::LogArgs;
 
 /// List, describe, reset and delete consumer groups
@@ -43,6 +45,7 @@ enum Command {
     Reset(reset::Args),
     Delete(delete::Args),
     DeleteOffsets(delete_offsets::Args),
+    Configs(named_configs::GroupArgs),
     Export(export::Args),
     Import(import::Args),
 }
@@ -58,6 +61,7 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Reset(args) => reset::run(args).await,
         Command::Delete(args) => delete::run(args).await,
         Command::DeleteOffsets(args) => delete_offsets::run(args).await,
+        Command::Configs(args) => named_configs::of_groups(args).await,
         Command::Export(args) => export::run(args).await,
         Command::Import(args) => import::run(args).await,
     }

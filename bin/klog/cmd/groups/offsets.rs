@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog::base::quoted;
-use klog::client::{Admin, Client, GroupDescription, GroupMember, GroupOffsets, OffsetRange};
+use klog::client::{
+    Admin, Client, CommittedOffset, GroupDescription, GroupMember, GroupOffsets, GroupType,
+    OffsetRange,
+};
 use serde::Serialize;
 
 use super::lag;
@@ -74,6 +77,8 @@ struct Progress<'a> {
     owners: BTreeMap<Partition, &'a GroupMember>,
     /// Partitions whose offsets an open transaction may change.
     pending: BTreeSet<Partition>,
+    /// The unfinished records of a share group.
+    lags: BTreeMap<Partition, i64>,
 }
 
 impl Progress<'_> {
@@ -133,7 +138,9 @@ async fn read_progress<'a>(
     groups: &'a [GroupDescription],
     failures: &mut Failures,
 ) -> Vec<Progress<'a>> {
-    let names: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
+    let (shared, others): (Vec<_>, Vec<_>) =
+        groups.iter().partition(|it| it.kind == GroupType::Share);
+    let names: Vec<String> = others.iter().map(|group| group.group.clone()).collect();
     let by_name: BTreeMap<&str, &GroupDescription> =
         groups.iter().map(|group| (group.group.as_str(), group)).collect();
     let mut out = Vec::new();
@@ -142,12 +149,32 @@ async fn read_progress<'a>(
         match committed {
             Ok(committed) => {
                 let pending = BTreeSet::new();
-                let mut progress = Progress { group, committed, owners: owners(group), pending };
+                let mut progress = Progress {
+                    group,
+                    committed,
+                    owners: owners(group),
+                    pending,
+                    lags: BTreeMap::new(),
+                };
                 match admin.pending_group_offsets(&name, &progress.partitions()).await {
                     Ok(pending) => progress.pending = pending,
                     Err(error) => failures.add(explain(error)),
                 }
                 out.push(progress);
+            }
+            Err(error) => failures.add(explain(error)),
+        }
+    }
+    for group in shared {
+        match admin.list_share_offsets(&group.group).await {
+            Ok(offsets) => {
+                let starts = offsets
+                    .iter()
+                    .filter_map(|(at, it)| Some((at.clone(), CommittedOffset::at(it.start?))));
+                let lags =
+                    offsets.iter().filter_map(|(at, it)| Some((at.clone(), it.lag?))).collect();
+                let (committed, pending) = (starts.collect(), BTreeSet::new());
+                out.push(Progress { group, committed, owners: owners(group), pending, lags });
             }
             Err(error) => failures.add(explain(error)),
         }
@@ -177,6 +204,7 @@ fn partitions(
         let committed = group.committed.get(&partition).map(|committed| committed.offset);
         let log_end = offset(latest);
         let lag = committed.zip(log_end).map(|(committed, end)| (end - committed).max(0));
+        let lag = group.lags.get(&partition).copied().or(lag);
         let owner = group.owners.get(&partition);
         let row = GroupPartition {
             group: group.group.group.clone(),

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::api_error::{ApiError, error_fields};
-use super::config_entries::{BROKER, BROKER_LOGGER, TOPIC, check_broker, check_group};
+use super::config_entries::{
+    BROKER, BROKER_LOGGER, CLIENT_METRICS, TOPIC, check_broker, check_group, check_subscription,
+};
 use super::trash;
 use crate::api::authorization::repeated;
 use crate::api::node::Node;
@@ -67,6 +69,11 @@ async fn change(
         GROUP => {
             check_group(name)?;
             commit(node, ConfigScope::Group(name.into()), changes, replace, validate_only).await
+        }
+        CLIENT_METRICS => {
+            check_subscription(name)?;
+            commit(node, ConfigScope::ClientMetrics(name.into()), changes, replace, validate_only)
+                .await
         }
         BROKER_LOGGER => {
             check_broker(node.config.node_id, name)?;

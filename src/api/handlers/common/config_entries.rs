@@ -20,6 +20,8 @@ pub const TOPIC: i8 = 2;
 pub const BROKER: i8 = 4;
 /// The resource type of a broker's log levels.
 pub const BROKER_LOGGER: i8 = 8;
+/// The resource type of subscriptions to the metrics of clients.
+pub const CLIENT_METRICS: i8 = 16;
 
 const STORED_DOC: &str = "This Kafka config has no effect in klog, which stores it unchanged.";
 
@@ -35,6 +37,7 @@ pub enum ConfigSource {
     Static = 4,
     /// The default.
     Default = 5,
+    ClientMetrics = 7,
     Group = 8,
 }
 
@@ -182,6 +185,27 @@ pub fn group_entries(
         Some(ConfigEntry::of(name, &spec.key, own.into_iter().chain(rest).collect()))
     };
     GROUP_KEYS.iter().filter_map(entry).collect()
+}
+
+/// The configs of a subscription to the metrics of clients.
+pub fn client_metrics_entries(image: &Image, name: &str) -> Result<Vec<ConfigEntry>, ApiError> {
+    check_subscription(name)?;
+    let own = image.configs(&ConfigResource { kind: CLIENT_METRICS, name: name.to_owned() });
+    let entry = |spec: &crate::config::KeySpec| {
+        let name = spec.key.name;
+        let own = own.and_then(|own| own.get(name)).cloned();
+        let own = own.map(|value| (named(name), Some(value), ConfigSource::ClientMetrics));
+        let default = (named(name), spec.default.map(str::to_owned), ConfigSource::Default);
+        ConfigEntry::of(name, &spec.key, own.into_iter().chain([default]).collect())
+    };
+    Ok(crate::config::CLIENT_METRICS_KEYS.iter().map(entry).collect())
+}
+
+pub fn check_subscription(name: &str) -> Result<(), ApiError> {
+    match name.is_empty() {
+        true => Err(ApiError::new(ErrorCode::InvalidRequest, "a subscription needs a name")),
+        false => Ok(()),
+    }
 }
 
 /// The configs of this broker.

@@ -10,5 +10,7 @@ mod durable_reply;
 pub mod leader_hints;
 pub mod mutation_quota;
 pub mod partition_lookup;
+pub mod share_groups;
+pub mod share_session;
 pub mod tokens;
 pub mod trash;

@@ -76,6 +76,7 @@ impl Admin {
             if !others.is_empty() {
                 described.extend(describe_classic(&connection, node, &others, timeout).await?);
             }
+            self.describe_share_groups(&connection, node, &mut described).await?;
             Ok(described.into_iter().collect())
         })
         .await
@@ -210,7 +211,7 @@ fn non_empty(text: &str) -> Option<String> {
 }
 
 /// Java formats an address without a host name as `/127.0.0.1`.
-fn host(address: &str) -> String {
+pub(super) fn host(address: &str) -> String {
     address.strip_prefix('/').unwrap_or(address).to_owned()
 }
 

@@ -10,11 +10,13 @@ mod describe;
 mod find_coordinators;
 mod list;
 mod offsets;
+mod share;
 #[cfg(test)]
 mod tests;
 
 pub use describe::{GroupDescription, GroupMember, MemberAssignment};
 pub use list::{GroupListing, GroupState, GroupType};
+pub use share::ShareOffset;
 
 use super::super::coordinator::{CoordinatorType, PerKey};
 use super::super::error::ClientError;

@@ -2,6 +2,7 @@
 //! their addresses: the administrator and the nodes use 127.0.0.1, and the client 127.0.0.2.
 
 mod cases;
+mod share;
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -35,12 +36,13 @@ use harness::raw::Raw;
 
 const CLIENT: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 const ADMIN: &str = "127.0.0.1";
-const SETTINGS: [(&str, &str); 6] = [
+const SETTINGS: [(&str, &str); 7] = [
     ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
     // Until the first ACLs close it.
     ("allow.everyone.if.no.acl.found", "true"),
     ("offsets.topic.num.partitions", "1"),
     ("transaction.state.log.num.partitions", "1"),
+    ("share.coordinator.state.topic.num.partitions", "1"),
     ("group.initial.rebalance.delay.ms", "0"),
     ("auto.create.topics.enable", "true"),
 ];
@@ -218,7 +220,7 @@ fn each_right_alone_allows_the_same_as_in_apache_kafka() {
                 let name = if resource == ResourceType::Cluster { "kafka-cluster" } else { "*" };
                 side.allow(&CLIENT.to_string(), operation, resource, name);
             }
-            let answers = cases::ask_all(side, &names);
+            let answers = [share::ask_all(side, &names), cases::ask_all(side, &names)].concat();
             side.forbid();
             answers
         });
