@@ -147,6 +147,14 @@ apis! { $
         (needs Alter Cluster);
     update_raft_voter::UpdateRaftVoterRequest, 0..=0, Controllers by quorum_api,
         (needs ClusterAction Cluster);
+    // To create the internal topics of a topology, one of the last two is enough.
+    streams_group_heartbeat::StreamsGroupHeartbeatRequest, 0..=1, Brokers,
+        (guarded STREAMS_HEARTBEAT = Read Group, USE_IN_TOPOLOGY = Describe Topic,
+        CREATE_ANY_FOR_TOPOLOGY = Create Cluster, CREATE_FOR_TOPOLOGY = Create Topic);
+    streams_group_describe::StreamsGroupDescribeRequest, 0..=1, Brokers,
+        (guarded DESCRIBE_STREAMS = Describe Group, DESCRIBE_TOPOLOGY = Describe Topic);
+    streams_group_topology_description_update::StreamsGroupTopologyDescriptionUpdateRequest, 0..=0,
+        Brokers, (needs Read Group);
     unregister_controller::UnregisterControllerRequest, 0..=0, Forwarded, (needs Alter Cluster);
 }
 

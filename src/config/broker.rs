@@ -100,6 +100,20 @@ broker_config! {
         "The maximum number of members in a classic group.";
     "group.min.session.timeout.ms", Int, "6000", group_min_session_ms: i32, |v| number(v, LEAST_INT, INT)? as i32,
         "The shortest session timeout that a member of a classic group may request, in ms.";
+    "group.streams.assignment.interval.ms", Int, "1000" [Dynamic], streams_assignment_ms: i32, |v| number(v, 0, INT)? as i32,
+        "The shortest time between two assignments of a Streams group, in ms.";
+    "group.streams.heartbeat.interval.ms", Int, "5000", streams_heartbeat_ms: i32, |v| number(v, 1, INT)? as i32,
+        "The time between two heartbeats of a member of a Streams group, in ms.";
+    "group.streams.initial.rebalance.delay.ms", Int, "3000", streams_initial_delay_ms: i32, |v| number(v, 0, INT)? as i32,
+        "How long an empty Streams group waits for more members before it assigns tasks, in ms.";
+    "group.streams.max.size", Int, "2147483647", streams_max_size: usize, |v| number(v, 1, INT)? as usize,
+        "The maximum number of members in a Streams group.";
+    "group.streams.num.standby.replicas", Int, "0", streams_standby_replicas: i32, |v| number(v, 0, INT)? as i32,
+        "The number of standby tasks for each task with state in a Streams group.";
+    "group.streams.rack.aware.assignment.tags", List, "empty", streams_required_tags: Vec<String>, |v| list(v), show |it| it.join(","),
+        "The client tags that members of a Streams group should have. A member that lacks one gets a warning. The assignment ignores tags.";
+    "group.streams.session.timeout.ms", Int, "45000", streams_session_ms: i32, |v| number(v, 1, INT)? as i32,
+        "The time without a heartbeat after which a Streams group removes a member, in ms.";
     "initial.broker.registration.timeout.ms", Int, "60000" [Cluster], registration_timeout_ms: i64, |v| number(v, LEAST_INT, INT)?,
         "How long a starting broker tries to register with the controllers, in ms. klog then exits. No effect on a single node.";
     "inter.broker.listener.name", String, "empty" " (PLAINTEXT)" [Cluster], inter_broker_listener: Option<String>, |v| text(&v.to_ascii_uppercase()), show |it| it.as_deref().unwrap_or_default(),

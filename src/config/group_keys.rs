@@ -1,6 +1,6 @@
 //! Configs of groups (KIP-848, KIP-932, KIP-1071): names, defaults and valid values. They override
 //! the broker's settings for one group. klog supports consumer groups; the configs of share groups
-//! and streams groups have no effect.
+//! have no effect.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,8 @@ use super::spec::{KeySpec, Valid, key};
 use super::value::{InvalidValue, list};
 
 const SHARE: &str = "For share groups, which klog does not support. Stored without effect.";
-const STREAMS: &str = "For streams groups, which klog does not support. Stored without effect.";
+const WARM_UP: &str =
+    "For the warm-up tasks of Streams groups, which klog does not assign. Stored without effect.";
 const OFFLOAD: &str = "Computes assignments in a separate thread. klog always computes them at once. Stored without effect.";
 
 const fn internal(spec: KeySpec) -> KeySpec {
@@ -40,17 +41,26 @@ pub const GROUP_KEYS: &[KeySpec] = &[
     key("share.record.lock.duration.ms", Kind::Int, "30000", Valid::AtLeast(1000), Some("group.share.record.lock.duration.ms"), SHARE),
     key("share.renew.acknowledge.enable", Kind::Boolean, "true", Valid::Any, None, SHARE),
     key("share.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.share.session.timeout.ms"), SHARE),
-    internal(key("streams.acceptable.recovery.lag", Kind::Long, "10000", Valid::AtLeast(0), Some("group.streams.acceptable.recovery.lag"), STREAMS)),
-    key("streams.assignment.interval.ms", Kind::Int, "1000", Valid::AtLeast(0), Some("group.streams.assignment.interval.ms"), STREAMS),
-    key("streams.assignor.name", Kind::String, "sticky", Valid::Any, Some("group.streams.assignors"), STREAMS),
-    internal(key("streams.assignor.offload.enable", Kind::Boolean, "true", Valid::Any, Some("group.streams.assignor.offload.enable"), STREAMS)),
-    key("streams.heartbeat.interval.ms", Kind::Int, "5000", Valid::AtLeast(1), Some("group.streams.heartbeat.interval.ms"), STREAMS),
-    key("streams.initial.rebalance.delay.ms", Kind::Int, "3000", Valid::AtLeast(0), Some("group.streams.initial.rebalance.delay.ms"), STREAMS),
-    key("streams.num.standby.replicas", Kind::Int, "0", Valid::AtLeast(0), Some("group.streams.num.standby.replicas"), STREAMS),
-    internal(key("streams.num.warmup.replicas", Kind::Int, "2", Valid::AtLeast(0), Some("group.streams.num.warmup.replicas"), STREAMS)),
-    key("streams.rack.aware.assignment.tags", Kind::List, "", Valid::By(distinct), Some("group.streams.rack.aware.assignment.tags"), STREAMS),
-    key("streams.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.streams.session.timeout.ms"), STREAMS),
-    internal(key("streams.task.offset.interval.ms", Kind::Int, "60000", Valid::AtLeast(1), Some("group.streams.task.offset.interval.ms"), STREAMS)),
+    internal(key("streams.acceptable.recovery.lag", Kind::Long, "10000", Valid::AtLeast(0), Some("group.streams.acceptable.recovery.lag"),
+        "The lag in records up to which a member of a Streams group counts its state as caught up.")),
+    key("streams.assignment.interval.ms", Kind::Int, "1000", Valid::AtLeast(0), Some("group.streams.assignment.interval.ms"),
+        "The shortest time between two assignments of a Streams group, in ms."),
+    key("streams.assignor.name", Kind::String, "sticky", Valid::Any, Some("group.streams.assignors"),
+        "The assignor of a Streams group. klog has only `sticky`."),
+    internal(key("streams.assignor.offload.enable", Kind::Boolean, "true", Valid::Any, Some("group.streams.assignor.offload.enable"), OFFLOAD)),
+    key("streams.heartbeat.interval.ms", Kind::Int, "5000", Valid::AtLeast(1), Some("group.streams.heartbeat.interval.ms"),
+        "The time between two heartbeats of a member of a Streams group, in ms."),
+    key("streams.initial.rebalance.delay.ms", Kind::Int, "3000", Valid::AtLeast(0), Some("group.streams.initial.rebalance.delay.ms"),
+        "How long an empty Streams group waits for more members before it assigns tasks, in ms."),
+    key("streams.num.standby.replicas", Kind::Int, "0", Valid::AtLeast(0), Some("group.streams.num.standby.replicas"),
+        "The number of standby tasks for each task with state."),
+    internal(key("streams.num.warmup.replicas", Kind::Int, "2", Valid::AtLeast(0), Some("group.streams.num.warmup.replicas"), WARM_UP)),
+    key("streams.rack.aware.assignment.tags", Kind::List, "", Valid::By(distinct), Some("group.streams.rack.aware.assignment.tags"),
+        "The client tags that members should have. A member that lacks one gets a warning. The assignment ignores tags."),
+    key("streams.session.timeout.ms", Kind::Int, "45000", Valid::AtLeast(1), Some("group.streams.session.timeout.ms"),
+        "The time without a heartbeat after which a Streams group removes a member, in ms."),
+    internal(key("streams.task.offset.interval.ms", Kind::Int, "60000", Valid::AtLeast(1), Some("group.streams.task.offset.interval.ms"),
+        "The time between two reports of a member's changelog offsets, in ms.")),
 ];
 
 /// Pairs of session timeout and heartbeat interval. The timeout must be longer.
@@ -140,7 +150,7 @@ impl BrokerConfig {
     }
 
     /// The group's own value within the broker's limits, else the broker's value.
-    fn group_number(&self, overrides: &BTreeMap<String, String>, name: &str) -> i64 {
+    pub(super) fn group_number(&self, overrides: &BTreeMap<String, String>, name: &str) -> i64 {
         let parse = |value: &String| value.trim().parse::<i64>().ok();
         let (least, most) = self.group_bounds(name);
         // A minimum above the maximum has no effect.

@@ -30,6 +30,7 @@ mod security_keys;
 mod security_protocol;
 mod spec;
 mod stored;
+mod streams_group;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -57,6 +58,7 @@ pub use security_keys::SECURITY_KEYS;
 pub use security_protocol::SecurityProtocol;
 pub use spec::{KeySpec, Valid};
 pub use stored::IgnoredProtections;
+pub use streams_group::StreamsGroupConfig;
 pub use text::{parse_properties, parse_yaml};
 pub use throttled_replicas::ThrottledReplicas;
 pub use topic::{CompressionType, TopicConfig};

@@ -12,6 +12,7 @@ use bytestring::ByteString;
 use super::consumer::ConsumerGroupRecord;
 use super::offsets::CommittedOffset;
 use super::records::CoordinatorRecord;
+use super::streams::StreamsGroupRecord;
 use crate::base::TopicPartition;
 
 /// A record of a group, with its position and time.
@@ -75,6 +76,7 @@ impl GroupCopy {
                         record,
                         CoordinatorRecord::Group(..)
                             | CoordinatorRecord::Consumer(_, ConsumerGroupRecord::Group(_))
+                            | CoordinatorRecord::Streams(_, StreamsGroupRecord::Group(_))
                     );
                     self.members.remove(&key);
                     self.members_at = self.members_at.max(Some(at_ms));
@@ -173,6 +175,7 @@ impl CoordinatorRecord {
         match self {
             CoordinatorRecord::Group(id, _)
             | CoordinatorRecord::Offset(id, _, _)
+            | CoordinatorRecord::Streams(id, _)
             | CoordinatorRecord::Consumer(id, _) => Some(id),
             CoordinatorRecord::Unknown(_) => None,
         }
@@ -183,6 +186,7 @@ impl CoordinatorRecord {
             CoordinatorRecord::Group(_, group) => group.is_none(),
             CoordinatorRecord::Offset(_, _, offset) => offset.is_none(),
             CoordinatorRecord::Consumer(_, record) => record.is_tombstone(),
+            CoordinatorRecord::Streams(_, record) => *record == record.to_tombstone(),
             CoordinatorRecord::Unknown(_) => false,
         }
     }
@@ -195,6 +199,9 @@ impl CoordinatorRecord {
             }
             CoordinatorRecord::Consumer(id, record) => {
                 CoordinatorRecord::Consumer(id.clone(), record.to_tombstone())
+            }
+            CoordinatorRecord::Streams(id, record) => {
+                CoordinatorRecord::Streams(id.clone(), record.to_tombstone())
             }
             CoordinatorRecord::Unknown(kind) => CoordinatorRecord::Unknown(*kind),
         }

@@ -23,6 +23,7 @@ pub mod protocol;
 #[cfg(test)]
 mod protocol_tests;
 mod records;
+pub mod streams;
 pub(crate) mod uniform;
 
 use bytestring::ByteString;
@@ -41,6 +42,7 @@ pub use consumer::{
 };
 pub use offsets::{CommittedOffset, CommittedOffsets, Committer};
 pub use records::{ClassicGroupRecord, CoordinatorRecord, RecordError, StoredMember, stored};
+pub use streams::{StreamsGroup, StreamsGroupRecord};
 
 /// Identifies a request that waits for its answer; the coordinator chooses the number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -105,6 +107,8 @@ pub enum Group {
     Classic(ClassicGroup),
     /// The consumer protocol (KIP-848).
     Consumer(ConsumerGroup),
+    /// The Streams protocol (KIP-1071).
+    Streams(Box<StreamsGroup>),
 }
 
 impl Group {
@@ -112,6 +116,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.id(),
             Group::Consumer(group) => group.id(),
+            Group::Streams(group) => group.id(),
         }
     }
 
@@ -120,6 +125,7 @@ impl Group {
         match self {
             Group::Classic(_) => "classic",
             Group::Consumer(_) => "consumer",
+            Group::Streams(_) => "streams",
         }
     }
 
@@ -128,6 +134,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.protocol_type().cloned(),
             Group::Consumer(_) => Some(ByteString::from_static("consumer")),
+            Group::Streams(_) => Some(ByteString::from_static("streams")),
         }
     }
 
@@ -136,6 +143,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.state().name(),
             Group::Consumer(group) => group.state().name(),
+            Group::Streams(group) => group.state_name(),
         }
     }
 
@@ -143,6 +151,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.member_count(),
             Group::Consumer(group) => group.member_count(),
+            Group::Streams(group) => group.member_count(),
         }
     }
 
@@ -151,6 +160,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
+            Group::Streams(group) => group.is_empty(),
         }
     }
 
@@ -159,6 +169,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.state() == ClassicGroupState::Empty && group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
+            Group::Streams(group) => group.is_empty(),
         }
     }
 
@@ -167,6 +178,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.is_subscribed(topic),
             Group::Consumer(group) => group.is_subscribed(topic),
+            Group::Streams(group) => group.is_subscribed(topic),
         }
     }
 
@@ -175,6 +187,7 @@ impl Group {
         match self {
             Group::Classic(group) => group.next_deadline(),
             Group::Consumer(group) => group.next_deadline(),
+            Group::Streams(group) => group.next_deadline(),
         }
     }
 
@@ -186,7 +199,8 @@ impl Group {
         match self {
             Group::Classic(group) => group.delete(now),
             Group::Consumer(group) if group.is_empty() => Ok(()),
-            Group::Consumer(_) => Err(ErrorCode::NonEmptyGroup),
+            Group::Streams(group) if group.is_empty() => Ok(()),
+            Group::Consumer(_) | Group::Streams(_) => Err(ErrorCode::NonEmptyGroup),
         }
     }
 
@@ -203,7 +217,7 @@ impl Group {
                 ClassicGroupState::Empty | ClassicGroupState::Stable => Some(i64::MIN),
                 _ => None,
             },
-            Group::Consumer(_) => Some(i64::MIN),
+            Group::Consumer(_) | Group::Streams(_) => Some(i64::MIN),
         }
     }
 }

@@ -8,6 +8,7 @@ use super::Now;
 use super::classic::ClassicMember;
 use super::consumer::{self, ConsumerGroupRecord};
 use super::offsets::CommittedOffset;
+use super::streams::{self, StreamsGroupRecord};
 use crate::base::{Cursor, CursorError, TopicPartition};
 use crate::wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
 
@@ -139,6 +140,8 @@ pub enum CoordinatorRecord {
     Offset(ByteString, TopicPartition, Option<CommittedOffset>),
     /// A record of a consumer group (KIP-848).
     Consumer(ByteString, ConsumerGroupRecord),
+    /// A record of a Streams group (KIP-1071).
+    Streams(ByteString, StreamsGroupRecord),
     /// A record that klog does not use, with its kind.
     Unknown(i16),
 }
@@ -164,6 +167,10 @@ impl CoordinatorRecord {
             let key = GroupMetadataKey::decode_body(0, false, key)?;
             let group = value.map(decode::<GroupMetadataValue>).transpose()?;
             return Ok(CoordinatorRecord::Group(key.group, group.map(ClassicGroupRecord::from)));
+        }
+        if StreamsGroupRecord::has_kind(kind) {
+            let (group, record) = StreamsGroupRecord::decode(kind, key, value)?;
+            return Ok(CoordinatorRecord::Streams(group, record));
         }
         let of_consumers = ConsumerGroupRecord::decode(kind, key, value)?;
         Ok(of_consumers.map_or(CoordinatorRecord::Unknown(kind), |(group, record)| {
@@ -197,6 +204,7 @@ impl CoordinatorRecord {
                 Ok((encode_key(OFFSET[1], &key)?, value.transpose()?))
             }
             CoordinatorRecord::Consumer(group, record) => record.encode(group),
+            CoordinatorRecord::Streams(group, record) => record.encode(group),
             CoordinatorRecord::Unknown(kind) => {
                 Ok((Bytes::copy_from_slice(&kind.to_be_bytes()), None))
             }
@@ -286,5 +294,5 @@ pub fn stored() -> Vec<StoredRecord> {
     let offset = |kind| of(kind, OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA);
     let group = of(GROUP, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA);
     let classic = [offset(OFFSET[0]), offset(OFFSET[1]), group];
-    classic.into_iter().chain(consumer::stored()).collect()
+    classic.into_iter().chain(consumer::stored()).chain(streams::stored()).collect()
 }

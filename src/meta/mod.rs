@@ -83,18 +83,23 @@ pub const TRANSACTION_VERSION: i16 = 2;
 
 pub const TRANSACTION_VERSION_FEATURE: &str = "transaction.version";
 
+/// Level 1 enables Streams groups (KIP-1071).
+pub const STREAMS_VERSION_FEATURE: &str = "streams.version";
+
 /// Every supported feature: its name, its lowest and its highest level.
-pub const FEATURES: [(&str, i16, i16); 4] = [
+pub const FEATURES: [(&str, i16, i16); 5] = [
     (METADATA_VERSION_FEATURE, OLDEST_METADATA_VERSION, METADATA_VERSION),
     (GROUP_VERSION_FEATURE, 0, GROUP_VERSION),
     (TRANSACTION_VERSION_FEATURE, 0, TRANSACTION_VERSION),
     (min_isr::ELR_FEATURE, 0, 1),
+    (STREAMS_VERSION_FEATURE, 0, 1),
 ];
 
 /// The features that a node of a cluster supports. A cluster that uses another one refuses klog. The
-/// last two concern only the controllers, and a broker reads their records.
-pub const BROKER_FEATURES: [(&str, i16, i16); 5] =
-    [FEATURES[0], FEATURES[1], FEATURES[2], FEATURES[3], ("kraft.version", 0, 1)];
+/// features for eligible leader replicas and for KRaft concern only the controllers, and a broker
+/// reads their records.
+pub const BROKER_FEATURES: [(&str, i16, i16); 6] =
+    [FEATURES[0], FEATURES[1], FEATURES[2], FEATURES[3], FEATURES[4], ("kraft.version", 0, 1)];
 
 /// The features in a node's registration: those above, and one that tells klog from Apache Kafka.
 pub const CLAIMED_FEATURES: [(&str, i16, i16); BROKER_FEATURES.len() + 1] = {

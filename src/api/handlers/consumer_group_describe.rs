@@ -72,7 +72,7 @@ fn describe(
     };
     match found {
         Some(GroupDescription::Consumer(described)) => Ok((described, durable)),
-        Some(GroupDescription::Classic(_)) => Err(missing("is not a consumer group")),
+        Some(_) => Err(missing("is not a consumer group")),
         None => Err(missing("not found")),
     }
 }

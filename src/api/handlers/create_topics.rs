@@ -37,65 +37,64 @@ const STRICT_FROM: i16 = 6;
 type TopicSpec = (NewTopic, TopicId);
 
 pub fn handle(call: Call<CreateTopicsRequest>) -> Reply<CreateTopicsResponse> {
+    Reply::later(respond(call))
+}
+
+/// Creates the topics of a request whose rights are checked.
+pub(super) async fn respond(call: Call<CreateTopicsRequest>) -> CreateTopicsResponse {
     let Call { node, origin, request, version, quota, .. } = call;
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
-    Reply::later(async move {
-        let mut seen = HashSet::new();
-        let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
-        let total = check_partition_total(&request.topics, node.config.num_partitions);
-        let before = node.image();
-        let defaults = topic_defaults(&node.config, &before);
-        let topics = request.topics.iter().filter(|topic| seen.insert(topic.name.clone()));
-        let checked: Vec<(&CreatableTopic, Result<TopicSpec, ApiError>)> = topics
-            .map(|topic| {
-                let spec = match duplicates.contains(&topic.name) {
-                    true => Err(ApiError::new(
-                        ErrorCode::InvalidRequest,
-                        "the request names this topic twice",
-                    )),
-                    false if before.topic(&topic.name).is_some() => {
-                        let message = format!("topic '{}' already exists", topic.name);
-                        total
-                            .clone()
-                            .and(Err(ApiError::new(ErrorCode::TopicAlreadyExists, message)))
-                    }
-                    false => total.clone().and_then(|()| topic_spec(&node, &defaults, topic)),
-                };
-                let spec = spec.and_then(|spec| {
-                    quota.charge(partition_count(&spec))?;
-                    Ok(spec)
-                });
-                let id = match request.validate_only {
-                    true => TopicId::ZERO,
-                    false => TopicId(node.os.random_id()),
-                };
-                (topic, spec.map(|spec| (spec, id)))
-            })
-            .collect();
-        let topics: Vec<TopicSpec> =
-            checked.iter().filter_map(|(_, spec)| spec.as_ref().ok()).cloned().collect();
-        // Another controller must not wait for this one to find the active controller.
-        let is_misdirected = origin.is_for_controller && node.active_controller().is_none();
-        let made = match is_misdirected {
-            true => {
-                Err(ApiError::new(ErrorCode::NotController, "another controller may be active"))
-            }
-            false => create(&node, topics, request.validate_only).await,
-        };
-        let mut made = made.map(Vec::into_iter);
-        let image = node.image();
-        let results = checked.into_iter().map(|(topic, spec)| {
-            let outcome = spec.and_then(|(spec, id)| match &mut made {
-                // The active controller has chosen the id, perhaps on another node.
-                Ok(outcomes) => {
-                    outcomes.next().unwrap_or(Ok(id)).map(|id| (spec, id)).map_err(ApiError::from)
+    let mut seen = HashSet::new();
+    let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    let total = check_partition_total(&request.topics, node.config.num_partitions);
+    let before = node.image();
+    let defaults = topic_defaults(&node.config, &before);
+    let topics = request.topics.iter().filter(|topic| seen.insert(topic.name.clone()));
+    let checked: Vec<(&CreatableTopic, Result<TopicSpec, ApiError>)> = topics
+        .map(|topic| {
+            let spec = match duplicates.contains(&topic.name) {
+                true => Err(ApiError::new(
+                    ErrorCode::InvalidRequest,
+                    "the request names this topic twice",
+                )),
+                false if before.topic(&topic.name).is_some() => {
+                    let message = format!("topic '{}' already exists", topic.name);
+                    total.clone().and(Err(ApiError::new(ErrorCode::TopicAlreadyExists, message)))
                 }
-                Err(failure) => Err(failure.clone()),
+                false => total.clone().and_then(|()| topic_spec(&node, &defaults, topic)),
+            };
+            let spec = spec.and_then(|spec| {
+                quota.charge(partition_count(&spec))?;
+                Ok(spec)
             });
-            result(&node, &image, topic, &outcome)
+            let id = match request.validate_only {
+                true => TopicId::ZERO,
+                false => TopicId(node.os.random_id()),
+            };
+            (topic, spec.map(|spec| (spec, id)))
+        })
+        .collect();
+    let topics: Vec<TopicSpec> =
+        checked.iter().filter_map(|(_, spec)| spec.as_ref().ok()).cloned().collect();
+    // Another controller must not wait for this one to find the active controller.
+    let is_misdirected = origin.is_for_controller && node.active_controller().is_none();
+    let made = match is_misdirected {
+        true => Err(ApiError::new(ErrorCode::NotController, "another controller may be active")),
+        false => create(&node, topics, request.validate_only).await,
+    };
+    let mut made = made.map(Vec::into_iter);
+    let image = node.image();
+    let results = checked.into_iter().map(|(topic, spec)| {
+        let outcome = spec.and_then(|(spec, id)| match &mut made {
+            // The active controller has chosen the id, perhaps on another node.
+            Ok(outcomes) => {
+                outcomes.next().unwrap_or(Ok(id)).map(|id| (spec, id)).map_err(ApiError::from)
+            }
+            Err(failure) => Err(failure.clone()),
         });
-        CreateTopicsResponse { topics: results.collect(), ..Default::default() }
-    })
+        result(&node, &image, topic, &outcome)
+    });
+    CreateTopicsResponse { topics: results.collect(), ..Default::default() }
 }
 
 /// Creates all valid topics in one commit, and opens their partitions.

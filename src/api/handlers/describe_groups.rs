@@ -43,7 +43,7 @@ fn failed(group_id: ByteString, code: ErrorCode) -> DescribedGroup {
 fn describe(version: i16, group_id: ByteString, group: Option<Description>) -> DescribedGroup {
     let described = match group {
         Some(Description::Classic(described)) => described,
-        Some(Description::Consumer(_)) => {
+        Some(_) => {
             let message = format!("Group {group_id} is not a classic group.");
             return dead(version, group_id, message);
         }

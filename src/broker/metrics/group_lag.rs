@@ -52,6 +52,8 @@ pub struct LagCache {
 pub struct GroupStats {
     /// The number of groups by state.
     pub states: BTreeMap<&'static str, u64>,
+    /// The number of groups by type.
+    pub types: BTreeMap<&'static str, u64>,
     /// The number of members in all groups.
     pub members: u64,
     /// The lag by group and topic.
@@ -78,6 +80,7 @@ pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
         let (id, committed): (ByteString, Vec<(TopicPartition, i64)>) = {
             let coordinated = found.lock();
             *stats.states.entry(coordinated.group.state_name()).or_default() += 1;
+            *stats.types.entry(coordinated.group.kind()).or_default() += 1;
             stats.members += coordinated.group.member_count() as u64;
             let offsets = coordinated.offsets.iter();
             let offsets = offsets.map(|(place, committed)| (place.clone(), committed.offset));

@@ -26,10 +26,12 @@ impl GroupRows {
 
 /// Writes the metrics. Pairs of a group and a topic beyond the limit are summed up in one row.
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node, group_rows: &mut GroupRows) -> Result {
-    let GroupStats { states, members, lags, unknown } =
+    let GroupStats { states, types, members, lags, unknown } =
         group_lag::collect(node, &mut group_rows.lag_cache);
     let states = states.iter().map(|(state, count)| ([("state", *state)], *count));
     writer.gauges("klog_groups", "Consumer groups by state", states)?;
+    let types = types.iter().map(|(kind, count)| ([("type", *kind)], *count));
+    writer.gauges("klog_groups_by_type", "Groups by type", types)?;
     writer.gauge("klog_group_members", "Members of all consumer groups", members)?;
     let named = lags.iter().filter(|(pair, _)| can_have_row(pair));
     group_rows.row_limit.choose(named.map(|(pair, lag)| (pair, lag.records)));

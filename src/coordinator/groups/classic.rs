@@ -47,6 +47,7 @@ impl GroupCoordinator {
                     let settings = &self.classic_settings;
                     Some(group.join(join, settings, &topics, now, &mut changes.records))
                 }
+                Group::Streams(_) => failed(ErrorCode::InconsistentGroupProtocol),
                 Group::Classic(group) => {
                     coordinated.joins.extend(sender.take().map(|sender| (ticket, sender)));
                     group.join(join, ticket, now, &mut changes.effects);
@@ -87,6 +88,9 @@ impl GroupCoordinator {
                 let durable = coordinated.leadership.until_committed();
                 drop(sender.send((group.sync(&sync, &topics, now), durable)));
             }
+            Group::Streams(_) => {
+                drop(sender.send((SyncGroupReply::failed(ErrorCode::UnknownMemberId), None)));
+            }
             Group::Classic(group) => {
                 coordinated.syncs.insert(ticket, sender);
                 group.sync(sync, ticket, now, &mut changes.effects);
@@ -111,6 +115,7 @@ impl GroupCoordinator {
         let (done, written) =
             self.update_group(&found, |coordinated, changes| match &mut coordinated.group {
                 Group::Classic(group) => group.heartbeat(member, instance, generation, now),
+                Group::Streams(_) => Err(ErrorCode::UnknownMemberId),
                 Group::Consumer(group) => {
                     let records = &mut changes.records;
                     group.classic_heartbeat(member, instance, generation, &topics, now, records)
@@ -141,15 +146,16 @@ impl GroupCoordinator {
                 Group::Consumer(group) => members
                     .map(|member| group.classic_leave(member, &mut changes.records))
                     .collect(),
+                Group::Streams(_) => members.map(|_| Err(ErrorCode::UnknownMemberId)).collect(),
             }
         });
         written.map(|durable| (results, durable))
     }
 
-    /// Turns a consumer group without members into a classic one, for a classic member that joins.
+    /// Turns another type of group without members into a classic one, for a classic member.
     fn revert_to_classic(&self, coordinated: &mut CoordinatedGroup) {
-        let Group::Consumer(group) = &coordinated.group else { return };
-        if !group.is_empty() {
+        let group = &coordinated.group;
+        if !matches!(group, Group::Consumer(_) | Group::Streams(_)) || !group.is_empty() {
             return;
         }
         let settings = self.classic_settings;

@@ -76,6 +76,10 @@ impl GroupCoordinator {
         let session_timeout_ms = self.consumer_session_ms(coordinated.group.id());
         let classic = match &mut coordinated.group {
             Group::Classic(group) => group,
+            Group::Streams(group) => {
+                let message = format!("Group {} is not a consumer group.", group.id());
+                return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
+            }
             Group::Consumer(group) => {
                 group.set_session_timeout(session_timeout_ms);
                 return group.heartbeat(heartbeat, &topics, now, &mut changes.records);
@@ -113,6 +117,6 @@ impl GroupCoordinator {
     }
 }
 
-fn write_failed(code: ErrorCode) -> ConsumerGroupError {
+pub(super) fn write_failed(code: ErrorCode) -> ConsumerGroupError {
     ConsumerGroupError::new(code, "The coordinator could not write the group's state.")
 }

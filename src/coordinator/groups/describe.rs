@@ -5,6 +5,7 @@ use bytestring::ByteString;
 use super::GroupCoordinator;
 use crate::base::ErrorCode;
 use crate::coordinator::leadership::Durable;
+use crate::group::streams::StreamsGroupDescription;
 use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 
 /// A group of either protocol.
@@ -12,6 +13,7 @@ use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 pub enum GroupDescription {
     Classic(ClassicGroupDescription),
     Consumer(ConsumerGroupDescription),
+    Streams(StreamsGroupDescription),
 }
 
 /// A group in a list.
@@ -36,6 +38,7 @@ impl GroupCoordinator {
         let described = partition.find(id).map(|found| match &found.lock().group {
             Group::Classic(group) => GroupDescription::Classic(group.describe()),
             Group::Consumer(group) => GroupDescription::Consumer(group.describe()),
+            Group::Streams(group) => GroupDescription::Streams(group.describe()),
         });
         Ok((described, partition.leadership.until_committed()))
     }

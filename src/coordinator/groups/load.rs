@@ -122,6 +122,7 @@ impl GroupCoordinator {
             leadership,
             classic_groups,
             consumer_groups,
+            streams_groups,
             mut offsets,
             pending,
             ..
@@ -141,6 +142,10 @@ impl GroupCoordinator {
             group.set_session_timeout(self.consumer_session_ms(&id));
             group.restart_deadlines(now);
             groups.push(with_offsets(Group::Consumer(group)));
+        }
+        for (id, mut group) in streams_groups.into_iter().filter(|(_, group)| group.exists()) {
+            group.restart_deadlines(self.streams_config(&id).session_timeout_ms, now);
+            groups.push(with_offsets(Group::Streams(Box::new(group))));
         }
         for (id, offsets) in offsets.into_iter().filter(|(_, offsets)| !offsets.is_empty()) {
             let group = Group::Classic(ClassicGroup::new(id, settings, now));

@@ -10,7 +10,7 @@ use crate::coordinator::relocation::{MisplacedRecords, is_moved};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
 use crate::group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
-    RecordError,
+    RecordError, StreamsGroup,
 };
 use crate::record::{Batch, records};
 
@@ -20,6 +20,7 @@ pub(super) struct LoadedPartition {
     partitioner: IdPartitioner,
     pub classic_groups: BTreeMap<ByteString, ClassicGroupRecord>,
     pub consumer_groups: BTreeMap<ByteString, ConsumerGroup>,
+    pub streams_groups: BTreeMap<ByteString, StreamsGroup>,
     pub offsets: BTreeMap<ByteString, CommittedOffsets>,
     /// The groups with offsets in each producer's open transaction.
     pub pending: HashMap<i64, HashSet<ByteString>>,
@@ -39,6 +40,7 @@ impl LoadedPartition {
             partitioner,
             classic_groups: BTreeMap::new(),
             consumer_groups: BTreeMap::new(),
+            streams_groups: BTreeMap::new(),
             offsets: BTreeMap::new(),
             pending: HashMap::new(),
             misplaced: MisplacedRecords::default(),
@@ -121,6 +123,10 @@ impl LoadedPartition {
                 let create = || ConsumerGroup::new(id.clone(), settings.clone());
                 let group = self.consumer_groups.entry(id.clone()).or_insert_with(create);
                 group.replay(&record);
+            }
+            CoordinatorRecord::Streams(id, record) => {
+                let group = self.streams_groups.entry(id);
+                group.or_insert_with_key(|id| StreamsGroup::new(id.clone())).replay(&record);
             }
             CoordinatorRecord::Unknown(_) => self.unknown_records += 1,
         }

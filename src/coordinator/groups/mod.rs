@@ -19,6 +19,7 @@ mod offsets;
 mod partition;
 mod relocate;
 mod store;
+mod streams;
 mod timer;
 mod update;
 

@@ -175,6 +175,10 @@ impl GroupCoordinator {
                 let partitions = self.with_topic_ids(partitions);
                 group.check_commit(&commit.by, commit.version, &partitions)
             }
+            Group::Streams(group) => {
+                let partitions = commit.offsets.iter().map(|(partition, _)| partition);
+                group.check_commit(&commit.by, commit.version, partitions)
+            }
         }
     }
 
@@ -225,10 +229,12 @@ impl GroupCoordinator {
     ) -> Result<CommittedInGroup, ErrorCode> {
         let partition = self.partition(group)?;
         let group = partition.find(group);
-        if let Some(found) = &group
-            && let Group::Consumer(group) = &found.lock().group
-        {
-            group.check_fetch(member, member_epoch)?;
+        if let Some(found) = &group {
+            match &found.lock().group {
+                Group::Consumer(group) => group.check_fetch(member, member_epoch)?,
+                Group::Streams(group) => group.check_fetch(member, member_epoch)?,
+                Group::Classic(_) => {}
+            }
         }
         Ok(CommittedInGroup { partition, group })
     }
@@ -248,7 +254,8 @@ impl GroupCoordinator {
         let found = self.partition(group)?.find(group).ok_or(ErrorCode::GroupIdNotFound)?;
         let mut coordinated = found.lock();
         let is_consumer = coordinated.group.protocol_type().is_none_or(|kind| kind == "consumer");
-        if !coordinated.group.is_empty() && !is_consumer {
+        let knows_topics = is_consumer || matches!(coordinated.group, Group::Streams(_));
+        if !coordinated.group.is_empty() && !knows_topics {
             return Err(ErrorCode::NonEmptyGroup);
         }
         let (mut codes, mut deleted) = (Vec::with_capacity(partitions.len()), Vec::new());

@@ -61,6 +61,10 @@ impl CoordinatedGroup {
                 let records = group.to_tombstones().into_iter();
                 records.map(|record| CoordinatorRecord::Consumer(id.clone(), record)).collect()
             }
+            Group::Streams(group) => {
+                let records = group.to_tombstones().into_iter();
+                records.map(|record| CoordinatorRecord::Streams(id.clone(), record)).collect()
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ use bytestring::ByteString;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::{GroupCoordinator, GroupPartition, SharedGroup};
+use super::{GroupCoordinator, GroupPartition, SharedGroup, streams};
 use crate::group::{CoordinatorRecord, Group};
 
 /// A timer that is this late shows that the process has not run for a while.
@@ -84,6 +84,7 @@ impl GroupCoordinator {
             self.update_group(&found, |coordinated, changes| match &mut coordinated.group {
                 Group::Classic(group) => group.on_time(now, &mut changes.effects),
                 Group::Consumer(group) => group.on_time(now, &mut changes.records),
+                Group::Streams(group) => streams::on_time(group, now, &mut coordinated.unwritten),
             });
         if let Err(error) = written {
             tracing::debug!(

@@ -8,7 +8,6 @@ pub mod json;
 mod retired_records;
 mod schema;
 mod share_groups;
-mod streams_groups;
 
 use std::sync::LazyLock;
 
@@ -41,10 +40,7 @@ pub enum Secrets {
 }
 
 static GROUPS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| {
-    let shown_only = retired_records::OF_GROUPS
-        .into_iter()
-        .chain(share_groups::OF_GROUPS)
-        .chain(streams_groups::OF_GROUPS);
+    let shown_only = retired_records::OF_GROUPS.into_iter().chain(share_groups::OF_GROUPS);
     crate::group::stored().into_iter().chain(shown_only.map(first_version)).collect()
 });
 static SHARES: LazyLock<Vec<StoredRecord>> =

@@ -7,7 +7,7 @@ use bytestring::ByteString;
 use super::partition::PartitionView;
 use crate::forensics::committed_records::for_each_committed_record;
 use crate::forensics::segment_reader::Segments;
-use crate::group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord};
+use crate::group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, StreamsGroupRecord};
 use crate::log::StorageError;
 use crate::os::Disk;
 
@@ -22,8 +22,8 @@ pub struct GroupOffset {
 /// All groups in a data directory.
 #[derive(Clone, Debug, Default)]
 pub struct Groups {
-    /// Groups with a metadata record; true for the consumer protocol (KIP-848).
-    pub known: BTreeMap<ByteString, bool>,
+    /// Groups with a metadata record, and their types.
+    pub known: BTreeMap<ByteString, &'static str>,
     pub committed: BTreeMap<GroupOffset, CommittedOffset>,
 }
 
@@ -35,11 +35,15 @@ impl Groups {
 
     fn note(&mut self, entry: CoordinatorRecord) {
         match entry {
-            CoordinatorRecord::Group(group, Some(_)) => drop(self.known.insert(group, false)),
+            CoordinatorRecord::Group(group, Some(_)) => drop(self.known.insert(group, "classic")),
             CoordinatorRecord::Consumer(group, ConsumerGroupRecord::Group(Some(_))) => {
-                self.known.insert(group, true);
+                self.known.insert(group, "consumer");
+            }
+            CoordinatorRecord::Streams(group, StreamsGroupRecord::Group(Some(_))) => {
+                self.known.insert(group, "streams");
             }
             CoordinatorRecord::Group(group, None)
+            | CoordinatorRecord::Streams(group, StreamsGroupRecord::Group(None))
             | CoordinatorRecord::Consumer(group, ConsumerGroupRecord::Group(None)) => {
                 self.known.remove(&group);
             }
@@ -51,7 +55,9 @@ impl Groups {
                     None => drop(self.committed.remove(&at)),
                 }
             }
-            CoordinatorRecord::Consumer(..) | CoordinatorRecord::Unknown(_) => {}
+            CoordinatorRecord::Consumer(..)
+            | CoordinatorRecord::Streams(..)
+            | CoordinatorRecord::Unknown(_) => {}
         }
     }
 }

@@ -17,7 +17,7 @@ mod reconcile;
 mod records;
 mod target;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 mod topic_ids;
 
 use std::collections::{BTreeMap, HashMap};
@@ -33,6 +33,7 @@ pub use heartbeat::{Heartbeat, HeartbeatReply, is_blank};
 use member::{ConsumerMemberMetadata, CurrentAssignment, MemberState};
 use records::ResolvedPattern;
 pub use records::{ConsumerGroupRecord, stored};
+pub(super) use records::{body, both};
 
 /// The cluster's topics, as a group sees them.
 pub trait Topics {

@@ -295,7 +295,7 @@ impl ConsumerGroupRecord {
 }
 
 /// Every value has version 0, with tagged fields.
-fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> {
+pub(in crate::group) fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> {
     let mut input = Cursor::new(value);
     match input.i16()? {
         0 => Ok(T::decode_body(0, true, input.rest().clone())?),
@@ -303,7 +303,7 @@ fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> {
     }
 }
 
-fn both(
+pub(in crate::group) fn both(
     kind: i16,
     key: &impl Fields,
     value: Option<impl Fields>,

@@ -2,6 +2,8 @@
 //! its input continues. Every count of every word appears exactly once and in order, whether the
 //! program finds its local state or restores it from the changelogs.
 //!
+//! The same program also runs as two instances of a Streams group (KIP-1071).
+//!
 //! The test prints its seed; `KLOG_SEED` sets it. `KLOG_LONG=1` kills 20 times instead of 2.
 
 use std::collections::BTreeMap;
@@ -16,6 +18,8 @@ use rdkafka::consumer::BaseConsumer;
 use rdkafka::producer::ThreadedProducer;
 use tempfile::TempDir;
 
+use crate::groups::classic::tool;
+use crate::groups::streams::{QUICK, klog_groups};
 use harness::broker::Broker;
 use harness::clients::librdkafka::{self, Admin, MustDeliver, config};
 use harness::clients::transactions::{SETTINGS, until_stable};
@@ -23,6 +27,7 @@ use harness::peers::java;
 use harness::records::Record;
 use harness::seed::{self, rounds};
 use harness::signal::{self, Signal};
+use harness::wait::until;
 
 const DEADLINE: Duration = Duration::from_secs(120);
 const PARTITIONS: i32 = 4;
@@ -35,7 +40,7 @@ fn killed_streams_program_counts_exactly_once() {
     let mut random = seed::chance();
     let broker = Broker::with(&SETTINGS);
     let mut input = Input::of(&broker);
-    let mut program = Program::of(broker.address());
+    let mut program = Program::of(broker.address(), "classic");
     let mut output = Output::of(broker.address());
     program.start();
     let first: usize = random.random_range(0..2);
@@ -61,6 +66,53 @@ fn killed_streams_program_counts_exactly_once() {
     until_stable(&broker, "labelled", PARTITIONS);
     output.read(usize::MAX);
     output.assert_exact(&input.model);
+    broker.assert_no_warnings();
+}
+
+/// Two instances share the tasks and copy each other's state. The counts continue after a restart of
+/// the broker, and after one instance has left.
+#[test]
+fn streams_group_counts_exactly_once() {
+    let mut random = seed::chance();
+    let standbys = [("group.streams.num.standby.replicas", "1")];
+    let mut broker = Broker::with(&[&SETTINGS[..], &QUICK, &standbys].concat());
+    let mut input = Input::of(&broker);
+    let mut output = Output::of(broker.address());
+    let [mut stays, mut leaves] = ["streams"; 2].map(|it| Program::of(broker.address(), it));
+    let until_group_has = |broker: &Broker, members: usize| {
+        until("the group is stable", || {
+            let group = klog_groups(broker, "list").pop()?;
+            (group["state"] == "Stable" && group["members"] == members).then_some(())
+        });
+    };
+    let mut count_more = |program: &mut Program| {
+        input.write(&mut random);
+        input.write_labels(&mut random);
+        output.read_until(&input.model, program);
+        output.assert_exact(&input.model);
+    };
+    stays.start();
+    leaves.start();
+    until_group_has(&broker, 4);
+    count_more(&mut stays);
+    let command = "org.apache.kafka.tools.streams.StreamsGroupCommand";
+    let members = tool(&broker, command, "--describe --members --group wordcount").ok();
+    let with_both = |line: &&str| line.contains("ACTIVE") && line.contains("STANDBY");
+    assert_eq!(members.lines().filter(with_both).count(), 4, "{members}");
+    let offsets = tool(&broker, command, "--describe --group wordcount").ok();
+    assert!(offsets.contains("wordcount-words-repartition"), "{offsets}");
+
+    broker.stop();
+    broker.restart();
+    count_more(&mut stays);
+    leaves.assert_alive();
+    leaves.stop();
+    until_group_has(&broker, 2);
+    count_more(&mut stays);
+    stays.stop();
+    assert!(tool(&broker, command, "--list --state Empty").ok().contains("wordcount"));
+    tool(&broker, command, "--delete --group wordcount").ok();
+    assert!(klog_groups(&broker, "list").is_empty());
     broker.assert_no_warnings();
 }
 
@@ -248,15 +300,16 @@ fn pair(consumer: &BaseConsumer) -> Option<(String, String)> {
 
 /// The program `WordCount` in `tests/peers/java`.
 struct Program {
+    protocol: &'static str,
     address: String,
     home: TempDir,
     child: Option<Child>,
 }
 
 impl Program {
-    fn of(address: &str) -> Program {
+    fn of(address: &str, protocol: &'static str) -> Program {
         let home = TempDir::new().expect("a temporary folder can be made");
-        Program { address: address.to_owned(), home, child: None }
+        Program { protocol, address: address.to_owned(), home, child: None }
     }
 
     fn state(&self) -> PathBuf {
@@ -267,7 +320,7 @@ impl Program {
         let path = self.home.path().join("log");
         let log = File::options().create(true).append(true).open(path).expect("can be opened");
         let mut command = java();
-        command.arg("WordCount").arg(&self.address).arg(self.state()).arg("classic");
+        command.arg("WordCount").arg(&self.address).arg(self.state()).arg(self.protocol);
         command.stdin(Stdio::null());
         command.stdout(log.try_clone().expect("can be cloned")).stderr(log);
         self.child = Some(command.spawn().expect("java runs; tests/peers/get installs it"));

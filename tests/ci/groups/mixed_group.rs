@@ -289,6 +289,7 @@ impl Stored {
                 CoordinatorRecord::Group(_, group) => self.newest = group.or(self.newest.take()),
                 CoordinatorRecord::Offset(..)
                 | CoordinatorRecord::Consumer(..)
+                | CoordinatorRecord::Streams(..)
                 | CoordinatorRecord::Unknown(_) => {}
             }
         }

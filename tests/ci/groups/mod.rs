@@ -6,3 +6,4 @@ mod consumer_protocol;
 mod kills;
 mod mixed;
 mod mixed_group;
+pub mod streams;

@@ -156,7 +156,7 @@ fn topic_survives_if_deletion_is_disabled() {
     assert_eq!(delete(&mut raw, &["t"]), [TOPIC_DELETION_DISABLED]);
 }
 
-/// klog has no share groups and no Streams groups, and one replica per partition, so it lacks the
+/// klog has no share groups, and one replica per partition, so it lacks the
 /// features for these.
 #[test]
 fn features_have_kafkas_levels() {
@@ -176,5 +176,6 @@ fn features_have_kafkas_levels() {
     };
     assert_eq!(levels("metadata.version"), (Some((7, 33)), Some(33)));
     assert_eq!(levels("group.version"), (Some((0, 1)), Some(1)));
+    assert_eq!(levels("streams.version"), (Some((0, 1)), Some(1)));
     assert_eq!(levels("transaction.version"), (Some((0, 2)), Some(2)));
 }

@@ -211,7 +211,7 @@ impl KafkaNode {
         let config = config.to_str().expect("a path in UTF-8");
         let format = ["format", "--cluster-id", CLUSTER_ID, "--config", config];
         // Features that klog does not support.
-        let features = ["--feature", "share.version=0", "--feature", "streams.version=0"];
+        let features = ["--feature", "share.version=0"];
         let words = [&format, quorum, &features].concat();
         kafka_tool("kafka.tools.StorageTool", &words, b"").ok();
     }

@@ -116,7 +116,7 @@ impl Site {
     fn format(&self) {
         for node in BROKERS {
             let file = self.write_kafka_file(node);
-            let features = "--feature share.version=0 --feature streams.version=0";
+            let features = "--feature share.version=0";
             let words =
                 format!("format --cluster-id a2xvZy1pbnRlcm9wLXRlc3 --config {file} {features}");
             kafka_tool("kafka.tools.StorageTool", &Vec::from_iter(words.split(' ')), b"").ok();

@@ -23,12 +23,13 @@ pub struct Args {
     /// Show the members and their assignments
     ///
     /// In a consumer group, `target` is the assignment that the member has yet to reach, and
-    /// `epoch` the group epoch that it has reached.
+    /// `epoch` the group epoch that it has reached. A member of a Streams group shows the input
+    /// partitions of its active tasks.
     #[arg(long, conflicts_with = "state")]
     members: bool,
     /// Show the state of the groups
     ///
-    /// `coordinator` is the node id of the coordinator. Only consumer groups have an `epoch`.
+    /// `coordinator` is the node id of the coordinator. Classic groups have no `epoch`.
     #[arg(long)]
     state: bool,
     #[command(flatten)]

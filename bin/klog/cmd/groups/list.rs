@@ -116,7 +116,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
 }
 
 fn is_described(kind: &GroupType) -> bool {
-    matches!(kind, GroupType::Classic | GroupType::Consumer)
+    matches!(kind, GroupType::Classic | GroupType::Consumer | GroupType::Streams)
 }
 
 /// Shows the listed state, because `--state` filters by it. The description may be newer.

@@ -20,9 +20,11 @@ pub async fn refused(admin: &Admin, group: &str, error: ClientError) -> anyhow::
     let listed = admin.list_groups(&[], &[]).await.unwrap_or_default();
     let kind = listed.into_iter().find(|one| one.group == group).and_then(|one| one.kind);
     match kind {
-        Some(kind) if !matches!(kind, GroupType::Classic | GroupType::Consumer) => {
+        Some(kind)
+            if !matches!(kind, GroupType::Classic | GroupType::Consumer | GroupType::Streams) =>
+        {
             let error = anyhow::anyhow!("{group} is a {kind} group");
-            advise(error, "this command supports classic and consumer groups")
+            advise(error, "this command supports classic, consumer and Streams groups")
         }
         _ => missing(group),
     }

@@ -1,5 +1,5 @@
 //! Describes groups and their members: ConsumerGroupDescribe (KIP-848) for consumer groups,
-//! DescribeGroups for classic ones.
+//! DescribeGroups for classic ones. The remaining groups may be Streams groups.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub type MemberAssignment = BTreeMap<TopicName, Vec<i32>>;
 pub struct GroupDescription {
     /// The group id.
     pub group: String,
-    /// `Classic` or `Consumer`.
+    /// `Classic`, `Consumer` or `Streams`.
     pub kind: GroupType,
     pub state: GroupState,
     /// The coordinator's `node.id`.
@@ -53,7 +53,8 @@ pub struct GroupMember {
     pub host: String,
     /// The member epoch (KIP-848).
     pub epoch: Option<i32>,
-    /// The current assignment. `None` if the group's protocol is not that of consumers.
+    /// The current assignment; in a Streams group, the input partitions of the active tasks. `None`
+    /// if the group's protocol is not that of consumers.
     pub assignment: Option<MemberAssignment>,
     /// The target assignment (KIP-848). Differs from `assignment` while the group reconciles.
     pub target: Option<MemberAssignment>,
@@ -64,7 +65,7 @@ impl Admin {
     ///
     /// # Errors
     /// Per group the coordinator's error. GROUP_ID_NOT_FOUND if the group does not exist, or is
-    /// neither a classic nor a consumer group.
+    /// not a classic, consumer or Streams group.
     pub async fn describe_groups(&self, groups: &[String]) -> PerGroup<GroupDescription> {
         let timeout = self.client.config().request_timeout;
         self.call_group_coordinators(groups, |connection, node, groups| async move {
@@ -76,6 +77,7 @@ impl Admin {
             if !others.is_empty() {
                 described.extend(describe_classic(&connection, node, &others, timeout).await?);
             }
+            self.describe_streams_groups(&connection, node, &mut described).await?;
             Ok(described.into_iter().collect())
         })
         .await
@@ -210,7 +212,7 @@ fn non_empty(text: &str) -> Option<String> {
 }
 
 /// Java formats an address without a host name as `/127.0.0.1`.
-fn host(address: &str) -> String {
+pub(super) fn host(address: &str) -> String {
     address.strip_prefix('/').unwrap_or(address).to_owned()
 }
 

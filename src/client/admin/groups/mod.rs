@@ -7,6 +7,7 @@
 
 mod commit;
 mod describe;
+mod describe_streams;
 mod find_coordinators;
 mod list;
 mod offsets;

@@ -2,6 +2,7 @@
 //! their addresses: the administrator and the nodes use 127.0.0.1, and the client 127.0.0.2.
 
 mod cases;
+mod streams;
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -218,7 +219,7 @@ fn each_right_alone_allows_the_same_as_in_apache_kafka() {
                 let name = if resource == ResourceType::Cluster { "kafka-cluster" } else { "*" };
                 side.allow(&CLIENT.to_string(), operation, resource, name);
             }
-            let answers = cases::ask_all(side, &names);
+            let answers = [streams::ask_all(side, &names), cases::ask_all(side, &names)].concat();
             side.forbid();
             answers
         });

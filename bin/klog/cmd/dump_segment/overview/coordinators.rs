@@ -53,7 +53,7 @@ pub(super) fn groups(overview: &Overview, format: ListFormat) -> anyhow::Result<
     let names = groups.names();
     let mut rows = section(format, "groups", names.is_empty())?;
     for name in names {
-        let type_ = groups.known.get(name).map(|new| if *new { "consumer" } else { "classic" });
+        let type_ = groups.known.get(name).copied();
         let own = groups.committed.iter().filter(|(at, _)| at.group == *name);
         rows.begin_part();
         let mut any = false;

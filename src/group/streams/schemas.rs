@@ -1,8 +1,8 @@
-//! Records of Streams groups (KIP-1071) in `__consumer_offsets`.
+//! The schemas of the records of Streams groups in `__consumer_offsets`.
 
 use bytestring::ByteString;
 
-use crate::wire::{Fields, Schema, message};
+use crate::wire::{Fields, StoredRecord, message};
 
 message! {
     StreamsGroupMetadataKey {
@@ -126,7 +126,7 @@ message! {
 }
 
 /// Kafka has two structures named `TaskIds`.
-mod target {
+pub mod target {
     use super::{ByteString, message};
 
     message! {
@@ -143,24 +143,30 @@ mod target {
     }
 }
 
-/// Record type, key schema, value schema.
-pub const OF_GROUPS: [(i16, &Schema, &Schema); 6] = [
-    (17, StreamsGroupMetadataKey::SCHEMA, StreamsGroupMetadataValue::SCHEMA),
-    (19, StreamsGroupMemberMetadataKey::SCHEMA, StreamsGroupMemberMetadataValue::SCHEMA),
-    (
-        20,
-        StreamsGroupTargetAssignmentMetadataKey::SCHEMA,
-        StreamsGroupTargetAssignmentMetadataValue::SCHEMA,
-    ),
-    (
-        21,
-        StreamsGroupTargetAssignmentMemberKey::SCHEMA,
-        target::StreamsGroupTargetAssignmentMemberValue::SCHEMA,
-    ),
-    (
-        22,
-        StreamsGroupCurrentMemberAssignmentKey::SCHEMA,
-        StreamsGroupCurrentMemberAssignmentValue::SCHEMA,
-    ),
-    (23, StreamsGroupTopologyKey::SCHEMA, StreamsGroupTopologyValue::SCHEMA),
-];
+pub const GROUP: i16 = 17;
+pub const MEMBER: i16 = 19;
+pub const TARGET_EPOCH: i16 = 20;
+pub const TARGET: i16 = 21;
+pub const CURRENT: i16 = 22;
+pub const TOPOLOGY: i16 = 23;
+
+/// The schemas of all kinds, for tools that show records.
+pub fn stored() -> [StoredRecord; 6] {
+    fn of<Key: Fields, Value: Fields>(kind: i16) -> StoredRecord {
+        StoredRecord { kind, key: Key::SCHEMA, value: Value::SCHEMA, newest: 0, flexible_from: 0 }
+    }
+    [
+        of::<StreamsGroupMetadataKey, StreamsGroupMetadataValue>(GROUP),
+        of::<StreamsGroupMemberMetadataKey, StreamsGroupMemberMetadataValue>(MEMBER),
+        of::<StreamsGroupTargetAssignmentMetadataKey, StreamsGroupTargetAssignmentMetadataValue>(
+            TARGET_EPOCH,
+        ),
+        of::<StreamsGroupTargetAssignmentMemberKey, target::StreamsGroupTargetAssignmentMemberValue>(
+            TARGET,
+        ),
+        of::<StreamsGroupCurrentMemberAssignmentKey, StreamsGroupCurrentMemberAssignmentValue>(
+            CURRENT,
+        ),
+        of::<StreamsGroupTopologyKey, StreamsGroupTopologyValue>(TOPOLOGY),
+    ]
+}

@@ -1,0 +1,79 @@
+//! Creates the repartition topics and changelogs of a topology, as if the member had sent
+//! CreateTopics.
+
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use crate::api::authorization::Access;
+use crate::api::dispatch::Call;
+use crate::api::handlers::create_topics;
+use crate::api::table::{CREATE_ANY_FOR_TOPOLOGY, CREATE_FOR_TOPOLOGY};
+use crate::auth::CLUSTER_NAME;
+use crate::base::ErrorCode;
+use crate::group::streams::InternalTopic;
+use crate::meta::MAX_NEW_PARTITIONS;
+use crate::wire::Request;
+use crate::wire::create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
+
+/// How long a heartbeat waits for the controller. The creation continues after that.
+const WAIT: Duration = Duration::from_secs(2);
+
+/// Creates as many of the topics as one request may; later heartbeats create the rest.
+///
+/// # Errors
+/// The first failure, for the member's log.
+pub async fn create<R: Request>(call: &Call<R>, topics: Vec<InternalTopic>) -> Result<(), String> {
+    if let Some(access) = Access::new::<R>(&call.node, &call.origin, call.version)
+        && !access.permits(CREATE_ANY_FOR_TOPOLOGY, CLUSTER_NAME)
+        && let Some(topic) = topics.iter().find(|it| !access.allows(CREATE_FOR_TOPOLOGY, &it.name))
+    {
+        return Err(format!("the application is not authorized to create topic {}", topic.name));
+    }
+    let mut partitions = 0;
+    let fitting = topics.into_iter().enumerate().take_while(|(at, topic)| {
+        partitions += topic.partitions;
+        *at == 0 || partitions <= MAX_NEW_PARTITIONS
+    });
+    let topics = fitting.map(|(_, topic)| creatable(topic)).collect();
+    let creation = Call {
+        node: call.node.clone(),
+        origin: call.origin.clone(),
+        client_id: None,
+        version: CreateTopicsRequest::API.versions.max,
+        request: CreateTopicsRequest { topics, ..Default::default() },
+        quota: call.quota.clone(),
+        checked_image: None,
+    };
+    let (sender, receiver) = oneshot::channel();
+    call.node.tasks.spawn(async move { drop(sender.send(create_topics::respond(creation).await)) });
+    let Ok(Ok(response)) = tokio::time::timeout(WAIT, receiver).await else {
+        return Err("the controller has not answered yet".into());
+    };
+    // The heartbeat of another member may have created a topic meanwhile.
+    let harmless = [ErrorCode::None, ErrorCode::TopicAlreadyExists].map(ErrorCode::to_wire);
+    match response.topics.into_iter().find(|topic| !harmless.contains(&topic.error_code)) {
+        Some(topic) => Err(format!(
+            "cannot create topic {}: {}",
+            topic.name,
+            topic.error_message.unwrap_or_default()
+        )),
+        None => Ok(()),
+    }
+}
+
+fn creatable(topic: InternalTopic) -> CreatableTopic {
+    let config =
+        |(name, value)| CreatableTopicConfig { name, value: Some(value), ..Default::default() };
+    CreatableTopic {
+        name: topic.name,
+        num_partitions: topic.partitions,
+        replication_factor: if topic.replication_factor == 0 {
+            -1
+        } else {
+            topic.replication_factor
+        },
+        configs: topic.configs.into_iter().map(config).collect(),
+        ..Default::default()
+    }
+}
