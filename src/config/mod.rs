@@ -32,6 +32,7 @@ mod security_protocol;
 mod share_group;
 mod spec;
 mod stored;
+mod streams_group;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -63,6 +64,7 @@ pub use security_protocol::SecurityProtocol;
 pub use share_group::{DEAD_LETTERS_ENABLED, ShareGroupConfig, ShareReset};
 pub use spec::{KeySpec, Valid};
 pub use stored::IgnoredProtections;
+pub use streams_group::StreamsGroupConfig;
 pub use text::{parse_properties, parse_yaml};
 pub use throttled_replicas::ThrottledReplicas;
 pub use topic::{CompressionType, TopicConfig};

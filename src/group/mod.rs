@@ -24,6 +24,7 @@ pub mod protocol;
 mod protocol_tests;
 mod records;
 mod share;
+pub mod streams;
 pub(crate) mod uniform;
 
 use bytestring::ByteString;
@@ -46,6 +47,7 @@ pub use share::{
     ShareGroup, ShareGroupRecord, ShareGroupSettings, ShareHeartbeat, ShareHeartbeatReply,
     StateChange, StatePartition,
 };
+pub use streams::{StreamsGroup, StreamsGroupRecord};
 
 /// Identifies a request that waits for its answer; the coordinator chooses the number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -112,6 +114,8 @@ pub enum Group {
     Classic(ClassicGroup),
     /// The consumer protocol (KIP-848).
     Consumer(ConsumerGroup),
+    /// The Streams protocol (KIP-1071).
+    Streams(Box<StreamsGroup>),
 }
 
 impl Group {
@@ -120,6 +124,7 @@ impl Group {
             Group::Share(group) => group.id(),
             Group::Classic(group) => group.id(),
             Group::Consumer(group) => group.id(),
+            Group::Streams(group) => group.id(),
         }
     }
 
@@ -129,6 +134,7 @@ impl Group {
             Group::Share(_) => "share",
             Group::Classic(_) => "classic",
             Group::Consumer(_) => "consumer",
+            Group::Streams(_) => "streams",
         }
     }
 
@@ -138,6 +144,7 @@ impl Group {
             Group::Share(_) => Some(ByteString::from_static("share")),
             Group::Classic(group) => group.protocol_type().cloned(),
             Group::Consumer(_) => Some(ByteString::from_static("consumer")),
+            Group::Streams(_) => Some(ByteString::from_static("streams")),
         }
     }
 
@@ -147,6 +154,7 @@ impl Group {
             Group::Share(group) => group.state_name(),
             Group::Classic(group) => group.state().name(),
             Group::Consumer(group) => group.state().name(),
+            Group::Streams(group) => group.state_name(),
         }
     }
 
@@ -155,6 +163,7 @@ impl Group {
             Group::Share(group) => group.members().len(),
             Group::Classic(group) => group.member_count(),
             Group::Consumer(group) => group.member_count(),
+            Group::Streams(group) => group.member_count(),
         }
     }
 
@@ -164,6 +173,7 @@ impl Group {
             Group::Share(group) => group.members().is_empty(),
             Group::Classic(group) => group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
+            Group::Streams(group) => group.is_empty(),
         }
     }
 
@@ -174,6 +184,7 @@ impl Group {
             Group::Share(_) => false,
             Group::Classic(group) => group.state() == ClassicGroupState::Empty && group.is_empty(),
             Group::Consumer(group) => group.is_empty(),
+            Group::Streams(group) => group.is_empty(),
         }
     }
 
@@ -183,6 +194,7 @@ impl Group {
             Group::Share(_) => false,
             Group::Classic(group) => group.is_subscribed(topic),
             Group::Consumer(group) => group.is_subscribed(topic),
+            Group::Streams(group) => group.is_subscribed(topic),
         }
     }
 
@@ -192,6 +204,7 @@ impl Group {
             Group::Share(group) => group.next_deadline(),
             Group::Classic(group) => group.next_deadline(),
             Group::Consumer(group) => group.next_deadline(),
+            Group::Streams(group) => group.next_deadline(),
         }
     }
 
@@ -204,7 +217,8 @@ impl Group {
             Group::Share(group) => group.check_deletion(),
             Group::Classic(group) => group.delete(now),
             Group::Consumer(group) if group.is_empty() => Ok(()),
-            Group::Consumer(_) => Err(ErrorCode::NonEmptyGroup),
+            Group::Streams(group) if group.is_empty() => Ok(()),
+            Group::Consumer(_) | Group::Streams(_) => Err(ErrorCode::NonEmptyGroup),
         }
     }
 
@@ -222,7 +236,7 @@ impl Group {
                 ClassicGroupState::Empty | ClassicGroupState::Stable => Some(i64::MIN),
                 _ => None,
             },
-            Group::Consumer(_) => Some(i64::MIN),
+            Group::Consumer(_) | Group::Streams(_) => Some(i64::MIN),
         }
     }
 }

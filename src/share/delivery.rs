@@ -255,7 +255,9 @@ impl Delivery {
             let is_valid = |(.., run): (i64, i64, &Run)| {
                 run.is_held_by(member) || ack.kind == AckType::Gap && run.is_finished()
             };
-            if ack.first >= self.end && self.start == self.end || !self.runs.within(ack.first, ack.last).all(is_valid) {
+            if ack.first >= self.end && self.start == self.end
+                || !self.runs.within(ack.first, ack.last).all(is_valid)
+            {
                 return Err(ErrorCode::InvalidRecordState);
             }
             if ack.last >= self.end {

@@ -80,6 +80,10 @@ impl GroupCoordinator {
                 return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
             }
             Group::Classic(group) => group,
+            Group::Streams(group) => {
+                let message = format!("Group {} is not a consumer group.", group.id());
+                return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
+            }
             Group::Consumer(group) => {
                 group.set_session_timeout(session_timeout_ms);
                 return group.heartbeat(heartbeat, &topics, now, &mut changes.records);
@@ -117,6 +121,6 @@ impl GroupCoordinator {
     }
 }
 
-fn write_failed(code: ErrorCode) -> ConsumerGroupError {
+pub(super) fn write_failed(code: ErrorCode) -> ConsumerGroupError {
     ConsumerGroupError::new(code, "The coordinator could not write the group's state.")
 }

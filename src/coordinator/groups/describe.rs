@@ -5,6 +5,7 @@ use bytestring::ByteString;
 use super::GroupCoordinator;
 use crate::base::ErrorCode;
 use crate::coordinator::leadership::Durable;
+use crate::group::streams::StreamsGroupDescription;
 use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 
 /// A group of either protocol.
@@ -14,6 +15,7 @@ pub enum GroupDescription {
     Share,
     Classic(ClassicGroupDescription),
     Consumer(ConsumerGroupDescription),
+    Streams(StreamsGroupDescription),
 }
 
 /// A group in a list.
@@ -39,6 +41,7 @@ impl GroupCoordinator {
             Group::Share(_) => GroupDescription::Share,
             Group::Classic(group) => GroupDescription::Classic(group.describe()),
             Group::Consumer(group) => GroupDescription::Consumer(group.describe()),
+            Group::Streams(group) => GroupDescription::Streams(group.describe()),
         });
         Ok((described, partition.leadership.until_committed()))
     }

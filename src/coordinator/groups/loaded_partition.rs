@@ -10,7 +10,7 @@ use crate::coordinator::relocation::{MisplacedRecords, is_moved};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
 use crate::group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
-    RecordError, ShareGroup, ShareGroupRecord,
+    RecordError, ShareGroup, ShareGroupRecord, StreamsGroup,
 };
 use crate::record::{Batch, records};
 
@@ -21,6 +21,7 @@ pub(super) struct LoadedPartition {
     pub share_groups: BTreeMap<ByteString, ShareGroup>,
     pub classic_groups: BTreeMap<ByteString, ClassicGroupRecord>,
     pub consumer_groups: BTreeMap<ByteString, ConsumerGroup>,
+    pub streams_groups: BTreeMap<ByteString, StreamsGroup>,
     pub offsets: BTreeMap<ByteString, CommittedOffsets>,
     /// The groups with offsets in each producer's open transaction.
     pub pending: HashMap<i64, HashSet<ByteString>>,
@@ -41,6 +42,7 @@ impl LoadedPartition {
             share_groups: BTreeMap::new(),
             classic_groups: BTreeMap::new(),
             consumer_groups: BTreeMap::new(),
+            streams_groups: BTreeMap::new(),
             offsets: BTreeMap::new(),
             pending: HashMap::new(),
             misplaced: MisplacedRecords::default(),
@@ -132,6 +134,10 @@ impl LoadedPartition {
                 let create = || ConsumerGroup::new(id.clone(), settings.clone());
                 let group = self.consumer_groups.entry(id.clone()).or_insert_with(create);
                 group.replay(&record);
+            }
+            CoordinatorRecord::Streams(id, record) => {
+                let group = self.streams_groups.entry(id);
+                group.or_insert_with_key(|id| StreamsGroup::new(id.clone())).replay(&record);
             }
             CoordinatorRecord::Unknown(_) => self.unknown_records += 1,
         }

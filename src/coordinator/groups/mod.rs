@@ -20,6 +20,7 @@ mod partition;
 mod relocate;
 mod share;
 mod store;
+mod streams;
 mod timer;
 mod update;
 

@@ -7,7 +7,6 @@ mod control;
 pub mod json;
 mod retired_records;
 mod schema;
-mod streams_groups;
 
 use std::sync::LazyLock;
 
@@ -40,7 +39,7 @@ pub enum Secrets {
 }
 
 static GROUPS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| {
-    let shown_only = retired_records::OF_GROUPS.into_iter().chain(streams_groups::OF_GROUPS);
+    let shown_only = retired_records::OF_GROUPS.into_iter();
     crate::group::stored().into_iter().chain(shown_only.map(first_version)).collect()
 });
 static SHARES: LazyLock<Vec<StoredRecord>> = LazyLock::new(crate::share::stored);

@@ -8,3 +8,4 @@ mod mixed;
 mod mixed_group;
 pub mod share;
 pub mod share_requests;
+pub mod streams;

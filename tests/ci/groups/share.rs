@@ -68,8 +68,8 @@ fn clients_of_java_librdkafka_and_go_take_turns() {
 }
 
 #[test]
-fn queue_moves_to_kafka_and_back() {
-    let mut broker = Broker::klog(None, &QUICK);
+fn queue_moves_from_kafka_to_klog_and_back() {
+    let mut broker = Broker::kafka_with(&QUICK);
     write(&broker, "t", 0..9);
     for first in [0, 3, 6] {
         let taken = klog(broker.address(), "consume t -g g --share -n 3");

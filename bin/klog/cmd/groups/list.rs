@@ -86,9 +86,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
     let names: Vec<String> = listed
         .iter()
-        .filter(|group| {
-            group.kind.as_ref().is_none_or(|it| *it == GroupType::Share || is_described(it))
-        })
+        .filter(|group| group.kind.as_ref().is_none_or(is_described))
         .map(|group| group.group.clone())
         .collect();
     let described: BTreeMap<String, _> = admin.describe_groups(&names).await.into_iter().collect();
@@ -129,7 +127,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
 }
 
 fn is_described(kind: &GroupType) -> bool {
-    matches!(kind, GroupType::Classic | GroupType::Consumer)
+    matches!(kind, GroupType::Classic | GroupType::Consumer | GroupType::Share | GroupType::Streams)
 }
 
 /// Shows the listed state, because `--state` filters by it. The description may be newer.

@@ -3,6 +3,7 @@
 
 mod cases;
 mod share;
+mod streams;
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -220,7 +221,12 @@ fn each_right_alone_allows_the_same_as_in_apache_kafka() {
                 let name = if resource == ResourceType::Cluster { "kafka-cluster" } else { "*" };
                 side.allow(&CLIENT.to_string(), operation, resource, name);
             }
-            let answers = [share::ask_all(side, &names), cases::ask_all(side, &names)].concat();
+            let answers = [
+                share::ask_all(side, &names),
+                streams::ask_all(side, &names),
+                cases::ask_all(side, &names),
+            ]
+            .concat();
             side.forbid();
             answers
         });
