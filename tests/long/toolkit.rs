@@ -6,6 +6,7 @@ use klog::client::{Admin, Client, CommittedOffset, TopicName};
 
 use harness::assert_speed;
 use harness::cluster::kafka_cluster::KafkaCluster;
+use harness::process::Running;
 use harness::server::fresh;
 use harness::toolkit::screen::Screen;
 use harness::toolkit::{User, cluster};
@@ -49,6 +50,37 @@ fn top_keeps_up_with_10_000_partitions_and_1_000_groups() {
     // The promise is for a release. Without optimisation, decoding takes several times as long.
     let limit = if cfg!(debug_assertions) { 0.25 } else { 0.1 };
     assert_speed!(share <= limit, "{share} of a core");
+}
+
+/// With `KLOG_BLESS=1`, this makes the picture in README.
+#[test]
+fn picture_of_top_shows_topics_under_load() {
+    let (server, _data) = fresh();
+    let user = User::at(&server.address);
+    let topics = [("clicks", 12, 900), ("orders", 6, 120), ("payments", 6, 40), ("audit", 1, 5)];
+    let _writers = topics.map(|(topic, partitions, rate)| {
+        user.run(&format!("topics create {topic} -p {partitions}")).ok();
+        let lines = format!("{}\n", "x".repeat(200)).repeat(60 * rate);
+        Running::start(
+            &mut user.command(&format!("produce {topic} --rate {rate}")),
+            lines.as_bytes(),
+        )
+    });
+    let mut screen = Screen::start(&user.command("top"), 100, 10);
+    let bars = |line: &String| line.chars().filter(|c| ('▁'..='█').contains(c)).count();
+    screen.until("all have a trend", |lines| lines.iter().filter(|it| bars(it) >= 8).count() == 4);
+    let rows = screen.lines().into_iter().enumerate().map(|(at, line)| {
+        let text = line.replace('&', "&amp;").replace('<', "&lt;");
+        format!("<text x='10' y='{}' xml:space='preserve'>{text}</text>\n", 22 + 18 * at)
+    });
+    let picture = format!(
+        "<svg xmlns='http://www.w3.org/2000/svg' width='810' height='196' font-family='monospace' \
+         font-size='13' fill='#dddddd'>\n<rect width='810' height='196' rx='6' fill='#1e1e1e'/>\n{}</svg>\n",
+        String::from_iter(rows)
+    );
+    if std::env::var_os("KLOG_BLESS").is_some() {
+        std::fs::write(harness::checkout::root().join("docs/top.svg"), picture).unwrap();
+    }
 }
 
 fn cpu_time(pid: u32) -> Duration {

@@ -38,10 +38,10 @@ impl Groups {
         match entry {
             CoordinatorRecord::Group(group, Some(_)) => drop(self.known.insert(group, "classic")),
             CoordinatorRecord::Share(group, ShareGroupRecord::Group(Some(_))) => {
-                drop(self.known.insert(group, "share"))
+                self.known.insert(group, "share");
             }
             CoordinatorRecord::Share(group, ShareGroupRecord::Group(None)) => {
-                drop(self.known.remove(&group))
+                self.known.remove(&group);
             }
             CoordinatorRecord::Share(..) => {}
             CoordinatorRecord::Consumer(group, ConsumerGroupRecord::Group(Some(_))) => {

@@ -408,6 +408,8 @@ fn failed_write_takes_its_directory_offline_until_a_restart() {
     assert_eq!(refused.error_code, KAFKA_STORAGE_ERROR);
     set(&two.faults().write, false);
     assert_only_the_bad_one_is_affected(&two);
+    let findings = harness::toolkit::User::at(&two.address()).findings();
+    assert!(findings.iter().any(|it| it["check"] == "disk-failed"), "{findings:?}");
     Admin::new(&two.address()).delete("b2");
     assert!(!two.bad().join("b2-0").exists(), "what is offline can be deleted");
     two.stop();

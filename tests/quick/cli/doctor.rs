@@ -9,9 +9,11 @@ use rcgen::{
 };
 
 use harness::broker::Broker;
+use harness::operators::nodes::Nodes;
 use harness::server::{Server, fresh, refusing};
 use harness::toolkit::secured::SecuredNode;
 use harness::toolkit::{User, field};
+use harness::wait::until;
 
 #[test]
 fn faults_of_a_secured_node_are_found() {
@@ -189,4 +191,15 @@ fn acls_of_misspelt_users_and_patterns_are_found() {
     let causes = ["is called alice", "whole name", "bob has no password", "no topic has a *"];
     user.run("doctor --format plain").has(0, &causes);
     user.run("doctor").has(0, &["and 1 more of unmatched-acl"]);
+}
+
+#[test]
+fn lost_majority_and_its_partitions_are_found() {
+    let mut nodes = Nodes::three_peers();
+    nodes.klog("topics create alone -p 3 -r 1").text();
+    let user = User::at(nodes.at(1)).with("--timeout 2s");
+    for (lost, check) in [(3, "offline-partitions"), (2, "no-controller")] {
+        nodes.kill(lost);
+        until(check, || user.findings().iter().any(|it| it["check"] == check).then_some(()));
+    }
 }
