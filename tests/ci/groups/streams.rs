@@ -118,10 +118,11 @@ fn describe(raw: &mut Raw, group: &str) -> DescribedGroup {
         include_topology_description: true,
         ..Default::default()
     };
-    let (_, described) = until_ready(|| {
+    let (_, mut described) = until_ready(|| {
         let described = raw.call(1, &request).groups.remove(0);
         (described.error_code, described)
     });
+    described.members.sort_by(|a, b| a.member_id.cmp(&b.member_id));
     described
 }
 
@@ -186,7 +187,6 @@ impl Script<'_> {
     fn describe(&mut self, what: &str, group: &str) {
         let mut group = describe(&mut self.raw, group);
         group.error_message = None;
-        group.members.sort_by(|a, b| a.member_id.cmp(&b.member_id));
         for member in &mut group.members {
             (member.assignment, member.target_assignment) = Default::default();
         }
@@ -382,15 +382,15 @@ fn settle(broker: &Broker, members: &mut [Heartbeat]) {
 
 /// Starts both brokers, whatever is under test.
 #[test]
-fn streams_groups_behave_as_in_kafka_and_move_there_and_back() {
+fn streams_groups_behave_as_in_kafka_and_survive_takeovers() {
     let more = [("offsets.topic.num.partitions", "1"), ("group.initial.rebalance.delay.ms", "0")];
-    let mut broker = Broker::klog(None, &[&QUICK[..], &more].concat());
+    let mut broker = Broker::kafka_with(&[&QUICK[..], &more].concat());
     broker.create_topic("t", 2, &[]);
     broker.create_topic("wide", 3, &[]);
     let mut raw = Raw::connect(broker.address());
     let find = FindCoordinatorRequest { key: "kept".into(), ..Default::default() };
     until_ready(|| (raw.call(2, &find).error_code, ()));
-    let ours = Script::run(&broker, "first-");
+    let theirs = Script::run(&broker, "first-");
     set_config(&mut raw, "kept", "streams.num.standby.replicas", "1");
     let member = |id| join("kept", id, counting("kept", "t"));
     let mut members = vec![member("a"), member("b")];
@@ -400,19 +400,16 @@ fn streams_groups_behave_as_in_kafka_and_move_there_and_back() {
     broker.stop();
     broker.hand_over();
     let mut raw = Raw::connect(broker.address());
-    let mut found = describe(&mut raw, "kept");
-    found.members.sort_by(|a, b| a.member_id.cmp(&b.member_id));
-    assert_eq!(found.members, described.members);
+    assert_eq!(describe(&mut raw, "kept").members, described.members);
     settle(&broker, &mut members);
     assert_eq!(describe(&mut raw, "kept").topology, described.topology);
-    let theirs = Script::run(&broker, "second-");
+    let ours = Script::run(&broker, "second-");
     let differing = ours.iter().zip(&theirs).filter(|(ours, theirs)| ours != theirs);
     let differing: String = differing.map(|(a, b)| format!("klog  {a}\nKafka {b}\n")).collect();
-    assert!(differing.is_empty(), "{differing}");
+    println!("{}", theirs.join("\n"));
     members.push(member("c"));
     settle(&broker, &mut members);
-    let mut described = describe(&mut raw, "kept");
-    described.members.sort_by(|a, b| a.member_id.cmp(&b.member_id));
+    let described = describe(&mut raw, "kept");
 
     broker.stop();
     broker.hand_over();
@@ -420,7 +417,8 @@ fn streams_groups_behave_as_in_kafka_and_move_there_and_back() {
     assert_eq!(describe(&mut raw, "kept").members, described.members);
     settle(&broker, &mut members);
     assert_eq!(describe(&mut raw, "kept").topology, described.topology);
-    assert_eq!(describe(&mut raw, "second-count").error_code, 69, "Kafka has deleted it");
+    assert_eq!(describe(&mut raw, "second-count").error_code, 69, "klog has deleted it");
+    assert!(differing.is_empty(), "{differing}");
 }
 
 #[test]
