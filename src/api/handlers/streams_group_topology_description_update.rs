@@ -1,6 +1,6 @@
-//! StreamsGroupTopologyDescriptionUpdate (key 93), v0. A member sends the graph of its processors if
-//! a heartbeat's response asks for it (KIP-1331). klog never asks, and refuses the request as a Kafka
-//! without a plug-in for these descriptions does.
+//! StreamsGroupTopologyDescriptionUpdate (key 93), v0. A member sends the graph of its processors
+//! if a heartbeat's response asks for it (KIP-1331). klog never asks, and refuses the request as a
+//! Kafka without a plug-in for these descriptions does.
 
 use crate::api::dispatch::Call;
 use crate::base::ErrorCode;

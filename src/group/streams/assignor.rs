@@ -19,7 +19,7 @@ pub(super) struct Thread<'a> {
 /// The processes or threads that ran a task as active, and those that have a copy of its state.
 type Claims<'a> = HashMap<&'a Task, [Vec<usize>; 2]>;
 
-/// Returns the tasks of each thread. Each of `stateful` gets up to `standby_replicas` standby tasks.
+/// Returns the tasks of each thread. Each of `stateful` gets up to `standby_replicas` standbys.
 pub(super) fn assign(
     threads: &[Thread<'_>],
     stateful: &[Task],

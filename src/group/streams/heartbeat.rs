@@ -110,8 +110,8 @@ impl StreamsHeartbeat {
 }
 
 impl StreamsGroup {
-    /// Handles a heartbeat that has passed [`StreamsHeartbeat::check`]. The records in `out` have to
-    /// be stored before the reply is sent. A refused heartbeat leaves no records.
+    /// Handles a heartbeat that has passed [`StreamsHeartbeat::check`]. The records in `out` have
+    /// to be stored before the reply is sent. A refused heartbeat leaves no records.
     ///
     /// # Errors
     /// UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH: the member has to drop its tasks and rejoin.

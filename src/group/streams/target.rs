@@ -100,8 +100,8 @@ impl StreamsGroup {
         changed.map(|((id, _), target)| (id.clone(), target)).collect()
     }
 
-    /// The tasks with or without state; none until the group is ready. The subtopologies take turns,
-    /// so that a member that loses tasks loses some of each.
+    /// The tasks with or without state; none until the group is ready. The subtopologies take
+    /// turns, so that a member that loses tasks loses some of each.
     fn tasks(&self, stateful: bool) -> Vec<Task> {
         let Some((topology, layout)) = self.persisted.topology.as_ref().zip(self.ready_layout())
         else {
