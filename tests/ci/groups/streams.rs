@@ -194,7 +194,7 @@ impl Script<'_> {
     }
 
     fn commit(&mut self, what: &str, commit: &Commit) {
-        let code = self.raw.commit(commit);
+        let (code, ()) = until_ready(|| (self.raw.commit(commit), ()));
         self.note(what, code);
     }
 
@@ -406,7 +406,6 @@ fn streams_groups_behave_as_in_kafka_and_survive_takeovers() {
     let ours = Script::run(&broker, "second-");
     let differing = ours.iter().zip(&theirs).filter(|(ours, theirs)| ours != theirs);
     let differing: String = differing.map(|(a, b)| format!("klog  {a}\nKafka {b}\n")).collect();
-    println!("{}", theirs.join("\n"));
     members.push(member("c"));
     settle(&broker, &mut members);
     let described = describe(&mut raw, "kept");
