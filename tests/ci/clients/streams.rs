@@ -77,7 +77,6 @@ fn streams_group_counts_exactly_once() {
     let standbys = [("group.streams.num.standby.replicas", "1")];
     let mut broker = Broker::with(&[&SETTINGS[..], &QUICK, &standbys].concat());
     let mut input = Input::of(&broker);
-    let mut output = Output::of(broker.address());
     let [mut stays, mut leaves] = ["streams"; 2].map(|it| Program::of(broker.address(), it));
     let until_group_has = |broker: &Broker, members: usize| {
         until("the group is stable", || {
@@ -88,6 +87,8 @@ fn streams_group_counts_exactly_once() {
     let mut count_more = |program: &mut Program| {
         input.write(&mut random);
         input.write_labels(&mut random);
+        // New consumers: the restart of the broker fails the old ones.
+        let mut output = Output::of(&program.address);
         output.read_until(&input.model, program);
         output.assert_exact(&input.model);
     };
