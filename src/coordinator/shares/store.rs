@@ -127,6 +127,7 @@ impl ShareCoordinator {
         if key.partition < 0 || key.group.is_empty() || key.group.len() > MAX_GROUP_BYTES {
             return Err(ErrorCode::InvalidRequest);
         }
+        self.partitions.partitioner().ok_or(ErrorCode::NotCoordinator)?;
         let partition = self.partitions.find(&key.to_string())?;
         let mut states = partition.states.lock();
         let durable = match decide(states.by_key.get(key))? {

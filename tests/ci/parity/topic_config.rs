@@ -305,7 +305,7 @@ fn group_configs_get_the_verdicts_of_kafka() {
             ("streams.rack.aware.assignment.tags", "a,a", InvalidConfig),
             ("streams.assignor.name", "sticky", Ok),
             ("streams.assignor.name", "other", InvalidConfig),
-            ("errors.deadletterqueue.topic.name", "dead", Ok),
+            ("errors.deadletterqueue.topic.name", "dlq.dead", Ok),
             ("errors.deadletterqueue.topic.name", "__dead", InvalidConfig),
             ("no.such.key", "1", InvalidConfig),
         ],
@@ -314,7 +314,7 @@ fn group_configs_get_the_verdicts_of_kafka() {
         set(&mut raw, (GROUP, ""), &[("consumer.session.timeout.ms", "50000")]),
         InvalidRequest
     );
-    wait_for(&mut raw, group, "errors.deadletterqueue.topic.name", "dead");
+    wait_for(&mut raw, group, "errors.deadletterqueue.topic.name", "dlq.dead");
     let all = ListConfigResourcesRequest { resource_types: vec![GROUP], ..Default::default() };
     let listed = raw.call(1, &all).config_resources;
     assert_eq!(listed.iter().map(|it| &*it.resource_name).collect::<Vec<_>>(), ["g"]);
@@ -509,6 +509,9 @@ const DIFFERENCES: &[(&str, &str)] = &[
     ("retention.ms", UNIT),
     ("segment.jitter.ms", UNIT),
     ("segment.ms", UNIT),
+    ("share.coordinator.state.topic.min.isr", NODE),
+    ("share.coordinator.state.topic.prune.interval.ms", "Kafka does not describe it"),
+    ("share.coordinator.state.topic.replication.factor", NODE),
     ("socket.listen.backlog.size", ON_PURPOSE),
     ("transaction.state.log.min.isr", NODE),
     ("transaction.state.log.replication.factor", NODE),

@@ -95,7 +95,9 @@ const INTENDED_FIELDS: [(&str, &[&str], &str); 3] = [
     ("DescribeQuorum", &["nodes"], "Kafka lists no listeners behind a broker"),
 ];
 /// Responses that differ by design: an API, a part of the situations' names, and the reason.
-const INTENDED: [(&str, &str, &str); 5] = [
+const INTENDED: [(&str, &str, &str); 7] = [
+    ("AlterShareGroupOffsets", "", "it creates a group, whose state lands on any broker"),
+    ("DescribeShareGroupOffsets", "", "Kafka answers for named topics on any broker"),
     ("EndTxn", "unfinished", "klog refuses the opposite outcome at once, Kafka after the markers"),
     ("AlterConfigs", "twice", "Kafka never answers"),
     ("AlterUserScramCredentials", "twice", "klog reports the repetition before the missing user"),

@@ -238,6 +238,8 @@ fn user_without_rights_changes_and_learns_nothing() {
     for kind in ["TopicRecord", "PartitionRecord", "RemoveTopicRecord"] {
         *records.entry(kind.into()).or_default() += races;
     }
+    // The entry of each topic in the trash.
+    *records.entry("ConfigRecord".into()).or_default() += 5 * races;
     assert_eq!(stored(&node), (records, segments));
     let denials = node.nodes.log(1).matches("denied").count() as u64;
     assert!(denials < 100 + 20 * started.elapsed().as_secs(), "{denials} lines");
