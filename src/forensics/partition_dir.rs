@@ -89,6 +89,8 @@ pub fn partition_dirs(disk: &dyn Disk, data: &Path) -> Result<Vec<PartitionDir>,
     let folders = entries.iter().filter(|entry| entry.is_dir);
     let mut found: Vec<PartitionDir> = folders
         .map(|entry| PartitionDir::at(&data.join(&entry.name)))
+        // A folder that goes into the trash leaves an empty one behind.
+        .filter(|it| it.suffix != Some("delete") || !it.files(disk).is_ok_and(|all| all.is_empty()))
         .filter(|folder| folder.partition.is_some())
         .collect();
     found.sort_by(|a, b| (&a.partition, &a.path).cmp(&(&b.partition, &b.path)));

@@ -6,8 +6,8 @@ mod subscription;
 #[cfg(test)]
 mod tests;
 
+use core::net::SocketAddr;
 use std::collections::{BTreeMap, HashMap};
-use std::net::SocketAddr;
 
 use parking_lot::Mutex;
 

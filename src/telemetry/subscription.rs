@@ -1,7 +1,7 @@
 //! The metrics that a client has to push: the union of all subscriptions that match it.
 
+use core::net::SocketAddr;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
 
 use crate::base::TopicId;
 use crate::config::{DEFAULT_PUSH_INTERVAL_MS, client_patterns};

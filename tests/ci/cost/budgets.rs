@@ -37,8 +37,8 @@ pub const BUDGETS: &[Budget] = &[
     // The frame is read at once, because the previous one was as long.
     budget(Case::ProduceOneRecord, 111_000.0, 3.1, 1.5, 15.1),
     // Each record is validated. On a slow machine the connection lets others go first after that, which
-    // allocates once.
-    budget(Case::ProduceManyRecords, 3_066_000.0, 3.2, 1.5, 16.1),
+    // allocates once and reads once more.
+    budget(Case::ProduceManyRecords, 3_066_000.0, 3.7, 1.5, 16.1),
     // Reads the request, the batch header and the batch, and sends them in one write.
     budget(Case::FetchSmall, 107_000.0, 4.0, 1.9, 21.0),
     // Reads the request and the batch header. Separate writes for the bytes before the records,

@@ -33,10 +33,16 @@ fn relative_data_directory_is_reported_with_its_full_path() {
 fn idle_broker_needs_little_memory() {
     let (server, _data) = harness::server::fresh();
     server.produce("t", "one\n");
-    let status = fs::read_to_string(format!("/proc/{}/status", server.pid())).expect("it runs");
-    let own = status.lines().find_map(|line| line.strip_prefix("RssAnon:")).expect("a line");
-    let kib: usize = own.trim().trim_end_matches(" kB").parse().expect("a number");
-    assert!(kib < 10 << 10, "{kib} KiB besides the program itself");
+    let maps = fs::read_to_string(format!("/proc/{}/smaps", server.pid())).expect("it runs");
+    let (mut kib, mut is_program) = (0, false);
+    for line in maps.lines() {
+        match Vec::from_iter(line.split_whitespace())[..] {
+            ["Anonymous:", size, _] if !is_program => kib += size.parse::<usize>().expect("a size"),
+            [first, ..] if !first.ends_with(':') => is_program = line.ends_with("/klog"),
+            _ => {}
+        }
+    }
+    assert!((1..8 << 10).contains(&kib), "{kib} KiB besides the program itself");
 }
 
 #[test]
