@@ -56,7 +56,7 @@ pub struct Options {
     #[arg(
         long,
         default_value_t = 1024,
-        help_heading = "produce, consume, fan-out, members, transactions"
+        help_heading = "produce, consume, fan-out, members, queues, transactions"
     )]
     pub mib: u64,
     /// Bytes of data in the warm-up, in MiB

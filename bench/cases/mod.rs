@@ -12,6 +12,7 @@ pub mod latency;
 pub mod many;
 pub mod members;
 pub mod produce;
+pub mod queues;
 pub mod restart;
 pub mod rolls;
 pub mod small;
@@ -55,6 +56,8 @@ pub enum Case {
     /// Groups of the classic protocol, of klog's own members: how long a cooperative rebalance takes with heartbeats every 100 ms, and
     /// how fast a group reads beside a consumer without one
     Members,
+    /// Share groups: one and eight of Java's members drain a partition; what 1,000 groups and 200 members cost
+    Queues,
     /// What a producer of 80 MB/s notices of segments of 64 MiB that fill up
     Rolls,
     /// Transactions a second, how soon what is committed is read, what they cost beside plain records
@@ -107,6 +110,7 @@ impl Case {
             Case::Consume => consume::run,
             Case::Groups => groups::run,
             Case::Members => members::run,
+            Case::Queues => queues::run,
             Case::Rolls => rolls::run,
             Case::Transactions => transactions::run,
             Case::Cluster => |_: &Options, _: &Subject| Ok(Vec::new()), // its parts run
@@ -143,6 +147,7 @@ impl Case {
             Case::Cluster
             | Case::Groups
             | Case::Members
+            | Case::Queues
             | Case::Rolls
             | Case::Transactions
             | Case::Dump => {

@@ -34,6 +34,8 @@ pub enum Protection {
     Comparison,
     /// A follower keeps the committed records that its leader lacks.
     CommittedRecords,
+    /// A share group's acknowledgement is stored before it is confirmed.
+    ShareState,
 }
 
 impl Protection {

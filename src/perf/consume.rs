@@ -15,8 +15,8 @@ use super::run::Run;
 use super::schedule::RunLength;
 use crate::base::TopicName;
 use crate::client::{
-    Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, GroupConsumer, GroupEvent, OffsetSpec,
-    StartAt, Subscription,
+    Acknowledgement, Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, GroupConsumer,
+    GroupEvent, OffsetSpec, ShareConfig, ShareConsumer, StartAt, Subscription,
 };
 
 /// How long a poll waits for records. Each consumer checks after a poll whether it is done.
@@ -41,11 +41,39 @@ pub struct ConsumeLoad {
 /// # Errors
 /// If the end offsets are unavailable, or a consumer cannot join the group.
 pub async fn consume(clients: &[Client], load: &ConsumeLoad) -> Result<Run, Failure> {
-    let condition = Arc::new(StopCondition::new(&clients[0], load).await?);
+    let condition = StopCondition::new(&clients[0], load).await?;
     let mut readers = Vec::with_capacity(clients.len());
     for (number, client) in clients.iter().enumerate() {
         readers.push(Reader::open(client, load, number, clients.len())?);
     }
+    Ok(start(readers, load, condition))
+}
+
+/// Starts one member of a share group per client. Each accepts all its records. A group that has never
+/// read the topic begins at the first record.
+///
+/// # Errors
+/// If the end offsets are unavailable, or the group is no share group.
+pub async fn consume_shared(
+    clients: &[Client],
+    load: &ConsumeLoad,
+    group: &str,
+) -> Result<Run, Failure> {
+    let condition = StopCondition::new(&clients[0], load).await?;
+    let first = |partition| (load.topic.clone(), partition, OffsetSpec::Earliest);
+    let partitions = (0..load.partitions).map(first).collect();
+    Admin::new(&clients[0]).begin_share_topics(group, partitions).await?;
+    let config = ShareConfig { max_records: load.consumer.max_poll_records, ..Default::default() };
+    let member = |client| {
+        let topics = std::slice::from_ref(&load.topic);
+        let member = Box::new(ShareConsumer::subscribe(client, group, topics, config.clone()));
+        Reader::Shared { member, admin: Admin::new(client), group: group.to_owned() }
+    };
+    Ok(start(clients.iter().map(member).collect(), load, condition))
+}
+
+fn start(readers: Vec<Reader>, load: &ConsumeLoad, condition: StopCondition) -> Run {
+    let condition = Arc::new(condition);
     let mut run = Run::start(load.length.warm_up);
     for reader in readers {
         let clock = run.clock();
@@ -61,7 +89,7 @@ pub async fn consume(clients: &[Client], load: &ConsumeLoad) -> Result<Run, Fail
         };
         run.spawn(worker.read());
     }
-    Ok(run)
+    run
 }
 
 /// The partitions of consumer `number`, if `among` consumers share them.
@@ -116,16 +144,14 @@ impl StopCondition {
         before.unwrap_or(0).min(records) as usize
     }
 
-    /// Whether all is read. Updates the ends with the positions of `reader`.
-    fn is_met(&self, reader: &Consumer, topic: &TopicName) -> bool {
+    /// Whether all is read. Updates the ends with the positions in the partitions.
+    fn is_met(&self, position: impl Fn(i32) -> Option<i64>) -> bool {
         if self.left.as_ref().is_some_and(|left| left.load(Ordering::Acquire) == 0) {
             return true;
         }
         self.ends.as_ref().is_some_and(|ends| {
             let mut ends = ends.lock();
-            ends.retain(|partition, end| {
-                reader.position(topic, *partition).is_none_or(|position| position < *end)
-            });
+            ends.retain(|partition, end| position(*partition).is_none_or(|at| at < *end));
             ends.is_empty()
         })
     }
@@ -134,6 +160,7 @@ impl StopCondition {
 enum Reader {
     Plain(Consumer),
     Member(Box<GroupConsumer>),
+    Shared { member: Box<ShareConsumer>, admin: Admin, group: String },
 }
 
 impl Reader {
@@ -155,7 +182,7 @@ impl Reader {
         Ok(Reader::Plain(consumer))
     }
 
-    async fn poll(&self) -> Result<Vec<ConsumedRecord>, Failure> {
+    async fn poll(&mut self) -> Result<Vec<ConsumedRecord>, Failure> {
         Ok(match self {
             Reader::Plain(consumer) => consumer.poll(POLL_TIMEOUT).await?,
             Reader::Member(member) => match member.poll(POLL_TIMEOUT).await? {
@@ -164,20 +191,19 @@ impl Reader {
                     Vec::new()
                 }
             },
+            Reader::Shared { member, .. } => {
+                let held = member.poll(POLL_TIMEOUT).await?;
+                held.iter().for_each(|record| member.acknowledge(record, Acknowledgement::Accept));
+                held.into_iter().map(|held| held.record).collect()
+            }
         })
-    }
-
-    fn consumer(&self) -> &Consumer {
-        match self {
-            Reader::Plain(consumer) => consumer,
-            Reader::Member(member) => member.reader(),
-        }
     }
 
     async fn close(self) -> Result<(), Failure> {
         match self {
             Reader::Plain(_) => Ok(()),
             Reader::Member(member) => Ok(member.close().await?),
+            Reader::Shared { member, .. } => Ok(member.close().await?),
         }
     }
 }
@@ -194,18 +220,35 @@ struct Worker {
 }
 
 impl Worker {
-    async fn read(self) -> Result<(), Failure> {
-        let is_over = || self.until.is_some_and(|until| Instant::now() >= until);
-        while !self.stop.is_cancelled() && !is_over() {
+    async fn read(mut self) -> Result<(), Failure> {
+        while !self.stop.is_cancelled() && self.until.is_none_or(|until| Instant::now() < until) {
             let records = self.reader.poll().await?;
             self.count(&records);
-            if self.condition.is_met(self.reader.consumer(), &self.topic) {
+            if self.is_done(records.is_empty()).await? {
                 break;
             }
             // A poll with prefetched records never yields the thread.
             tokio::task::yield_now().await;
         }
         self.reader.close().await
+    }
+
+    /// Only the brokers know the position of a share group, so an idle member asks them.
+    async fn is_done(&self, is_idle: bool) -> Result<bool, Failure> {
+        let consumer = match &self.reader {
+            Reader::Plain(consumer) => consumer,
+            Reader::Member(member) => member.reader(),
+            Reader::Shared { admin, group, .. } if is_idle && self.condition.ends.is_some() => {
+                let offsets = admin.list_share_offsets(group).await?;
+                return Ok(self.condition.is_met(|partition| {
+                    let offset = offsets.get(&(self.topic.clone(), partition))?;
+                    // Kafka's stored start trails.
+                    if offset.lag == Some(0) { Some(i64::MAX) } else { offset.start }
+                }));
+            }
+            Reader::Shared { .. } => return Ok(self.condition.is_met(|_| None)),
+        };
+        Ok(self.condition.is_met(|partition| consumer.position(&self.topic, partition)))
     }
 
     fn count(&self, records: &[ConsumedRecord]) {

@@ -144,8 +144,8 @@ fn busy_brokers_are_not_fenced() {
 
 #[test]
 fn ten_thousand_partitions_get_new_leaders_at_once() {
-    let mut cluster = KafkaCluster::with(&KLOG, &KLOG, &[]);
-    cluster.until_unfenced();
+    // On one host a proxy stands before each broker, and would accept the controller's probes.
+    let (_network, mut cluster) = on_hosts(&[]);
     let bootstrap = cluster.bootstrap();
     let klog = |words: &str, input: &[u8]| {
         let mut command = checkout::klog();

@@ -60,11 +60,8 @@ fn picture_of_top_shows_topics_under_load() {
     let topics = [("clicks", 12, 900), ("orders", 6, 120), ("payments", 6, 40), ("audit", 1, 5)];
     let _writers = topics.map(|(topic, partitions, rate)| {
         user.run(&format!("topics create {topic} -p {partitions}")).ok();
-        let lines = format!("{}\n", "x".repeat(200)).repeat(60 * rate);
-        Running::start(
-            &mut user.command(&format!("produce {topic} --rate {rate}")),
-            lines.as_bytes(),
-        )
+        let load = format!("--topic {topic} --rate {rate} --record-size 200 --duration 5m");
+        Running::start(&mut user.command(&format!("perf-test produce {load}")), b"")
     });
     let mut screen = Screen::start(&user.command("top"), 100, 10);
     let bars = |line: &String| line.chars().filter(|c| ('▁'..='█').contains(c)).count();

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 
 use super::leader::Context;
 use super::read::{self, Batches, Found};
-use crate::base::{ErrorCode, Millis, Offset};
+use crate::base::{ErrorCode, Millis, Offset, Protection};
 use crate::config::{ShareGroupConfig, ShareReset};
 use crate::coordinator::leadership::Leadership;
 use crate::log::Read;
@@ -24,6 +24,9 @@ use crate::share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey
 
 /// The longest wait of an acknowledgement for its write, as in Kafka.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A leader whose write takes longer may have been replaced, and its successor may have finished
+/// the records that look available here. So it delivers none until the write is done.
+const OVERDUE_MS: i64 = 500;
 /// The assumed size of a record, until one was read.
 const RECORD_BYTES: usize = 256;
 
@@ -34,10 +37,17 @@ pub(super) struct State {
     state_epoch: i32,
     /// The number of writes that have begun.
     writes: u64,
-    is_writing: bool,
+    /// When the current write began.
+    writing_since: Option<i64>,
     pub is_archiving: bool,
     record_bytes: usize,
     parked: ParkedFetches,
+}
+
+impl State {
+    fn is_write_overdue(&self) -> bool {
+        self.writing_since.is_some_and(|since| steady_ms() - since > OVERDUE_MS)
+    }
 }
 
 pub struct SharePartition {
@@ -80,7 +90,7 @@ impl SharePartition {
             config,
             state_epoch: 0,
             writes: 0,
-            is_writing: false,
+            writing_since: None,
             is_archiving: false,
             record_bytes: RECORD_BYTES,
             parked: ParkedFetches::default(),
@@ -174,7 +184,8 @@ impl SharePartition {
             tasks.spawn(self.clone().archive_all());
         }
         if delivery.has_update() {
-            if !std::mem::replace(&mut state.is_writing, true) {
+            if state.writing_since.is_none() {
+                state.writing_since = Some(steady_ms());
                 tasks.spawn(self.clone().write_all());
             }
             state.parked.wake();
@@ -186,10 +197,14 @@ impl SharePartition {
         loop {
             let (update, number, state_epoch) = {
                 let state = &mut *self.state.lock();
+                if state.is_write_overdue() {
+                    state.parked.wake();
+                }
                 let Some(delivery) = state.delivery.as_mut().filter(|it| it.has_update()) else {
-                    state.is_writing = false;
+                    state.writing_since = None;
                     return;
                 };
+                state.writing_since = Some(steady_ms());
                 state.writes += 1;
                 (delivery.take_update(), state.writes, state.state_epoch)
             };
@@ -209,8 +224,9 @@ impl SharePartition {
     /// Waits until the changes up to now are stored.
     fn stored(&self, state: &State) -> impl Future<Output = Result<(), ErrorCode>> + use<> {
         let has_update = state.delivery.as_ref().is_some_and(Delivery::has_update);
-        let (needed, mut written) =
-            (state.writes + u64::from(has_update), self.written.subscribe());
+        let needed = state.writes + u64::from(has_update);
+        let needed = if Protection::ShareState.is_off() { 0 } else { needed };
+        let mut written = self.written.subscribe();
         async move {
             let done = written.wait_for(|it| it.map_or(true, |number| number >= needed));
             match tokio::time::timeout(WRITE_TIMEOUT, done).await {
@@ -324,7 +340,7 @@ impl SharePartition {
             self.changed(state);
         }
         let next = state.delivery.as_ref()?.next_offset(steady_ms());
-        next.map(Offset::new).filter(|next| *next < bound)
+        next.map(Offset::new).filter(|next| *next < bound && !state.is_write_overdue())
     }
 
     /// `None` if reading may have to wait for the disk.

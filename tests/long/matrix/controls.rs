@@ -63,3 +63,8 @@ fn missing_protection_by_checksums_is_found() {
 fn missing_protection_by_flushes_is_found() {
     assert_found("Flush", 18, &["Lost(", "Moved {"]);
 }
+
+#[test]
+fn missing_protection_of_share_state_is_found() {
+    assert_found("ShareState", 28, &["came again after its end"]);
+}

@@ -3,6 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
+use klog::share::ShareKey;
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
@@ -10,7 +11,9 @@ use super::PARTITIONS;
 use super::scene::Scene;
 use harness::loads::cluster_groups::GROUPS;
 use harness::loads::cluster_load::SESSION;
+use harness::loads::queue::{GROUP, JOBS};
 use harness::loads::txn_outcomes::{SOCKET_TIMEOUT, WORKERS, intrude, transactional_id};
+use harness::raw::Raw;
 use harness::wait::until;
 
 /// The host of the clients.
@@ -76,12 +79,30 @@ pub fn take_over(scene: &mut Scene) {
     scene.progress();
 }
 
+/// Row 28. The broker with the state of a share partition stands still, and then dies with the
+/// partition's leader.
+pub fn lose_share_coordinator(scene: &mut Scene) {
+    let topic_id = Raw::connect(&scene.cluster.brokers[0].address).describe(JOBS).topic_id;
+    let brokers = |partition: i32| {
+        let key = ShareKey { group: GROUP.into(), topic_id, partition };
+        (coordinator(scene, &key.to_string(), 2), scene.leader(JOBS, partition as usize))
+    };
+    let apart = (0..PARTITIONS).map(brokers).find(|(coordinator, leader)| coordinator != leader);
+    let (coordinator, leader) = apart.unwrap_or((0, 1));
+    scene.cluster.brokers[coordinator].pause();
+    thread::sleep(Duration::from_secs(1));
+    let lost = [coordinator, leader];
+    lost.iter().for_each(|at| scene.cluster.brokers[*at].kill());
+    lost.iter().for_each(|at| scene.cluster.brokers[*at].start());
+    scene.progress();
+}
+
 fn some_transaction_coordinator(scene: &mut Scene) -> usize {
     let worker = scene.random.random_range(0..WORKERS);
     coordinator(scene, &transactional_id(worker), 1)
 }
 
-/// The broker that coordinates a group (type 0) or a transactional id (type 1).
+/// The broker that coordinates a group (type 0), a transactional id (1) or a share partition (2).
 fn coordinator(scene: &Scene, key: &str, key_type: i8) -> usize {
     until("there is a coordinator", || scene.cluster.coordinator(0, key, key_type))
 }

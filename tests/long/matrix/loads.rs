@@ -19,8 +19,10 @@ use harness::loads::cluster_chain::{Chain, SOURCE, TARGET};
 use harness::loads::cluster_groups::{GROUPS, GroupLoad};
 use harness::loads::cluster_load::{KEYS, assert_newest};
 use harness::loads::load::{self, IDEMPOTENT, Target, read_all};
+use harness::loads::queue::{self, DEAD_LETTERS, JOBS, Queue, TAKES_DEAD_LETTERS};
 use harness::loads::topic_load::{TopicLoad, assert_created};
 use harness::loads::txn_outcomes::{self, assert_whole, visible};
+use harness::loads::word_count::{self, WordCount};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Load {
@@ -42,6 +44,10 @@ pub enum Load {
     Adm,
     /// A compacted topic.
     Cmp,
+    /// A share group with dead letters, whose members die.
+    Shr,
+    /// A Streams group that counts words exactly once, and whose program is killed.
+    Str,
 }
 
 /// A topic of a load.
@@ -67,6 +73,8 @@ pub const TOPICS: &[Topic] = &[
     topic(Load::Ctp, SOURCE, &[]),
     topic(Load::Ctp, TARGET, &[]),
     topic(Load::Grp, GROUPED, &[]),
+    topic(Load::Shr, JOBS, &[]),
+    topic(Load::Shr, DEAD_LETTERS, &[TAKES_DEAD_LETTERS]),
     Topic { load: Load::Cmp, name: "compacted", configs: &COMPACT, is_compacted: true },
 ];
 
@@ -98,6 +106,15 @@ pub trait Running {
 }
 
 impl Load {
+    /// The settings that the nodes need for it.
+    pub fn properties(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Load::Shr => &queue::PROPERTIES,
+            Load::Str => &word_count::PROPERTIES,
+            _ => &[],
+        }
+    }
+
     pub fn start(self, scene: &mut Scene) -> Option<Box<dyn Running>> {
         let address = scene.cluster.bootstrap();
         let topics = scene.topics.iter().map(|topic| topic.name);
@@ -126,6 +143,8 @@ impl Load {
             Load::Lo => Box::new(Watch::start(&address, &topics.collect::<Vec<_>>())),
             Load::Adm => Box::new(TopicLoad::start(&address)),
             Load::Cmp => Box::new(ClientLoad::start(&address, "compacted", PARTITIONS, Some(KEYS))),
+            Load::Shr => Box::new(Queue::start(&address, &mut scene.random)),
+            Load::Str => Box::new(WordCount::start(&address, StdRng::from_rng(&mut scene.random))),
         })
     }
 }
@@ -220,6 +239,22 @@ impl Running for txn_outcomes::Load {
 impl Running for Chain {
     fn finish(self: Box<Self>, _: &mut KafkaCluster) {
         Chain::finish(*self);
+    }
+}
+
+impl Running for Queue {
+    fn wait_for_progress(&mut self) {
+        Queue::wait_for_progress(self);
+    }
+
+    fn finish(self: Box<Self>, _: &mut KafkaCluster) {
+        Queue::finish(*self);
+    }
+}
+
+impl Running for WordCount {
+    fn finish(self: Box<Self>, _: &mut KafkaCluster) {
+        WordCount::finish(*self);
     }
 }
 

@@ -28,7 +28,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use harness::seed::{self, is_long};
-use loads::Load::{self, Adm, Cmp, Ctp, Grp, Id, Lo, Rw, Tx, Weak};
+use loads::Load::{self, Adm, Cmp, Ctp, Grp, Id, Lo, Rw, Shr, Str, Tx, Weak};
 use scene::Place::{self, Disks, Hosts, Processes};
 use scene::Scene;
 
@@ -84,6 +84,11 @@ const ROWS: &[Row] = &[
     row(22, "a disk is full, or fails",              &[Rw],          3, (50, 2), FLUSHES,    damage::fail_disk),
     row(23, "reassignment during partition and kill", &[Rw],         5, (5, 1),  HOSTS,      moves::reassign),
     row(24, "a clock jumps; elections without data", &[Id, Tx, Grp, Lo, Cmp], 3, (50, 2), Processes, moves::step_clock),
+    row(25, "queues and Streams: kill -9 of a leader", &[Shr, Str],  3, (50, 3), Processes,  crashes::kill_leader),
+    row(25, "queues and Streams: kill -9 of all",    &[Shr, Str],    3, (10, 1), Processes,  crashes::kill_all),
+    row(26, "queues and Streams: SIGSTOP a leader",  &[Shr, Str],    3, (5, 2),  Processes,  crashes::pause_leader),
+    row(27, "queues and Streams: isolate a leader",  &[Shr, Str],    3, (5, 3),  HOSTS,      partitions::isolate_leader),
+    row(28, "share coordinator lost with the leader", &[Shr],        3, (20, 2), Processes,  coordinators::lose_share_coordinator),
 ];
 
 const fn row(

@@ -60,6 +60,7 @@ impl Scene {
         };
         let programs = vec![program(); row.nodes];
         let mut properties = with_snapshots();
+        properties.extend(row.loads.iter().flat_map(|load| load.properties()));
         // Only the hosts of this network can reach the listeners.
         properties.extend(network.as_ref().map(|_| ("klog.allow.anonymous.listeners", "true")));
         let mut cluster = KafkaCluster::on(network.as_ref(), &programs, &programs, &properties);

@@ -1,6 +1,7 @@
 //! More kinds of clusters with nodes of Apache Kafka and of klog, under load and faults.
 
 mod observer;
+mod queue_moves;
 mod quorum_moves;
 
 use harness::cluster::broker_faults::{Fault, brokers, campaign, run_mixed};

@@ -58,7 +58,6 @@ public class WordCount {
         settings.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 100);
         settings.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
         settings.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, 2);
-        settings.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, 1);
         settings.put(StreamsConfig.producerPrefix("transaction.timeout.ms"), 10_000);
         settings.put(StreamsConfig.consumerPrefix("auto.offset.reset"), "earliest");
         if (protocol.equals("classic")) {

@@ -63,6 +63,17 @@ fn queue_continues_after_kill_9_and_follows_a_reset() {
 }
 
 #[test]
+fn perf_test_drains_a_queue_once() {
+    let (server, _data) = with_records(5000);
+    let records = || {
+        let line = "perf-test consume --topic t -g g --share --consumers 2 --format json";
+        let printed = klog(&server, line);
+        serde_json::from_str::<Value>(printed.lines().last().unwrap()).unwrap()["records"].clone()
+    };
+    assert_eq!([records(), records()], [5000, 0]);
+}
+
+#[test]
 fn exit_codes_accept_release_and_reject() {
     let (server, _data) = with_records(4);
     klog(

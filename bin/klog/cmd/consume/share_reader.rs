@@ -1,13 +1,12 @@
 //! `klog consume --share`: takes records as from a queue, and prints them or runs a command for each.
 
-use std::collections::BTreeMap;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::Context as _;
 use klog::base::{ErrorCode, TopicName};
 use klog::client::{
-    Acknowledgement, Admin, Client, ClientError, ConsumeError, Isolation, OffsetSpec, ShareConfig,
+    Acknowledgement, Admin, Client, ClientError, ConsumeError, OffsetSpec, ShareConfig,
     ShareConsumer, ShareRecord,
 };
 use tokio::io::AsyncWriteExt as _;
@@ -55,9 +54,8 @@ impl ShareReader {
             let partitions = described.iter().flat_map(|topic| {
                 (0..topic.partitions.len() as i32).map(|at| (topic.name.clone(), at, start))
             });
-            begin_new_topics(&admin, group, partitions.collect())
-                .await
-                .map_err(|it| refused(group, it))?;
+            let begun = admin.begin_share_topics(group, partitions.collect()).await;
+            begun.map_err(|it| refused(group, it))?;
         }
         let mut config = ShareConfig::default();
         config.is_limit_exact = args.exec.is_some() || args.max_messages.is_some();
@@ -177,32 +175,6 @@ fn outcome(status: ExitStatus, held: &ShareRecord) -> anyhow::Result<Acknowledge
             Acknowledgement::Reject
         }
     })
-}
-
-/// Sets the start offsets in the topics that the group has never read.
-async fn begin_new_topics(
-    admin: &Admin,
-    group: &str,
-    mut partitions: Vec<(TopicName, i32, OffsetSpec)>,
-) -> Result<(), ClientError> {
-    let known = admin.list_share_offsets(group).await?;
-    partitions.retain(|(topic, ..)| known.keys().all(|(name, _)| name != topic));
-    if partitions.is_empty() {
-        return Ok(());
-    }
-    let mut offsets = BTreeMap::new();
-    for (partition, listed) in admin.list_offsets(&partitions, Isolation::ReadCommitted).await? {
-        offsets.insert(partition, listed?.offset.unwrap_or(0));
-    }
-    match admin.alter_share_offsets(group, &offsets).await {
-        Err(error) if error.code() == Some(ErrorCode::NonEmptyGroup) => {
-            tracing::info!(
-                "the group has members: it begins new topics as share.auto.offset.reset says"
-            );
-            Ok(())
-        }
-        done => done,
-    }
 }
 
 fn refused(group: &str, error: ClientError) -> anyhow::Error {

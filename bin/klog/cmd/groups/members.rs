@@ -83,7 +83,7 @@ pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<
             let name = &group.group;
             note(format!(
                 "group {name} has no members: `klog consume TOPIC -g {word}` joins the group",
-                word = quoted(&*name)
+                word = quoted(name)
             ));
         }
         for member in &group.members {

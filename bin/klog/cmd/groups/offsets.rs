@@ -116,7 +116,7 @@ pub async fn print(
             let name = &group.group.group;
             note(format!(
                 "group {name} has no committed offsets: `klog groups reset {word} --topic T --to earliest` commits some",
-                word = quoted(&*name)
+                word = quoted(name)
             ));
         }
         rows.begin_part();

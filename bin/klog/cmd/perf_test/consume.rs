@@ -27,7 +27,8 @@ pub const POLL_RECORDS: usize = 20_000;
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog perf-test consume --topic load
-  klog perf-test consume --topic load --consumers 3 -g readers --duration 30s")]
+  klog perf-test consume --topic load --consumers 3 -g readers --duration 30s
+  klog perf-test consume --topic load --consumers 8 -g workers --share")]
 pub struct Args {
     /// The topic to read
     #[arg(long, value_name = "NAME", value_parser = values::topic)]
@@ -58,6 +59,13 @@ pub struct Args {
     #[arg(short, long, value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     group: Option<String>,
 
+    /// Take records as from a queue: GROUP is a share group
+    ///
+    /// The members accept every record. A group that has never read the topic begins at the first
+    /// record.
+    #[arg(long, requires = "group")]
+    share: bool,
+
     /// The output format
     #[arg(long, value_enum, default_value = "table", display_order = 700)]
     format: ListFormat,
@@ -84,7 +92,11 @@ pub async fn run(args: Args, signals: &mut Signals, shown: bool) -> anyhow::Resu
     let prepared = async {
         let partitions = topic::ensure(&clients[0], &args.topic, None).await?;
         let load = ConsumeLoad { topic: args.topic.clone(), partitions, consumer, length };
-        Ok((perf::consume(&clients, &load).await.map_err(explained)?, partitions))
+        let run = match args.group.as_deref().filter(|_| args.share) {
+            Some(group) => perf::consume_shared(&clients, &load, group).await,
+            None => perf::consume(&clients, &load).await,
+        };
+        Ok((run.map_err(explained)?, partitions))
     };
     let (run, partitions) = clients::until_signal(signals, prepared).await?;
     let mut settings = vec![
@@ -94,6 +106,7 @@ pub async fn run(args: Args, signals: &mut Signals, shown: bool) -> anyhow::Resu
         named("consumers", args.consumers),
         named("group", args.group.as_deref().unwrap_or("none")),
     ];
+    settings.extend(args.share.then(|| named("type of the group", "share")));
     settings.extend(describe_length(length));
     let (format, html) = (args.format, args.html);
     let test = Test { name: "consume", rate: None, length, format, html, settings };

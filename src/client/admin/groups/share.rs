@@ -8,6 +8,7 @@ use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
 use crate::base::{ErrorCode, TopicName, group_by_topic};
+use crate::client::{Isolation, OffsetSpec};
 use crate::net::RequestConnection;
 use crate::wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
 use crate::wire::{
@@ -113,6 +114,36 @@ impl Admin {
             ..Default::default()
         };
         self.ask_coordinator(group, request).await.map(drop)
+    }
+
+    /// Sets the start offsets in those topics that a share group has never read. A group with members
+    /// stays as it is, and begins new topics as its `share.auto.offset.reset` says.
+    ///
+    /// # Errors
+    /// The first error of the group or of a partition.
+    pub async fn begin_share_topics(
+        &self,
+        group: &str,
+        mut partitions: Vec<(TopicName, i32, OffsetSpec)>,
+    ) -> Result<(), ClientError> {
+        let known = self.list_share_offsets(group).await?;
+        partitions.retain(|(topic, ..)| known.keys().all(|(name, _)| name != topic));
+        if partitions.is_empty() {
+            return Ok(());
+        }
+        let mut offsets = BTreeMap::new();
+        for (partition, listed) in self.list_offsets(&partitions, Isolation::ReadCommitted).await? {
+            offsets.insert(partition, listed?.offset.unwrap_or(0));
+        }
+        match self.alter_share_offsets(group, &offsets).await {
+            Err(error) if error.code() == Some(ErrorCode::NonEmptyGroup) => {
+                tracing::info!(
+                    "the group has members: it begins new topics as share.auto.offset.reset says"
+                );
+                Ok(())
+            }
+            done => done,
+        }
     }
 
     /// Lets a share group without members forget topics.

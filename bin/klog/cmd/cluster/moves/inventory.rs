@@ -27,9 +27,18 @@ impl Inventory {
     /// # Errors
     /// If no broker answers.
     pub async fn take(admin: &Admin) -> anyhow::Result<Inventory> {
+        Inventory::with(admin, None).await
+    }
+
+    /// A broker that lags does not list a new topic, and a plan for it would be empty.
+    ///
+    /// # Errors
+    /// Also if the topic cannot be described.
+    pub async fn with(admin: &Admin, topic: Option<&TopicName>) -> anyhow::Result<Inventory> {
         let brokers = admin.describe_brokers().await.map_err(explain)?;
         let listed = admin.list_topics().await.map_err(explain)?;
-        let names: Vec<TopicName> = listed.into_iter().map(|topic| topic.name).collect();
+        let names = listed.into_iter().map(|topic| topic.name).chain(topic.cloned());
+        let names = Vec::from_iter(BTreeSet::from_iter(names));
         let topics =
             if names.is_empty() { Vec::new() } else { cluster::describe(admin, &names).await? };
         let moving = admin.list_reassignments().await.map_err(explain)?;

@@ -24,7 +24,7 @@ pub async fn resize(
 ) -> anyhow::Result<()> {
     // Refuses a topic that does not exist.
     cluster::partitions_of(admin, topic, &[]).await?;
-    let inventory = Inventory::take(admin).await?;
+    let inventory = Inventory::with(admin, Some(topic)).await?;
     let brokers = inventory.open_brokers(None);
     let is_stopped = |id: &i32| !brokers.iter().any(|broker| broker.id == *id && broker.is_open);
     let own = Vec::from_iter(inventory.partitions.iter().filter(|((name, _), _)| name == topic));

@@ -85,7 +85,7 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 }
 
 async fn plan(admin: &Admin, args: &Args, selected: &[Partition]) -> anyhow::Result<Plan> {
-    let inventory = Inventory::take(admin).await?;
+    let inventory = Inventory::with(admin, Some(&args.topic.topic)).await?;
     let mut plan = Plan::default();
     if !args.to.is_empty() {
         if let Some(unknown) = args.to.iter().find(|id| !inventory.has_broker(**id)) {
