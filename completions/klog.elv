@@ -1591,6 +1591,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --profile 'Read client properties from a file in your config folder'
             cand --timeout 'Time limit for a request, and for finding a broker [default: 30s]'
             cand --color 'When to use colours'
+            cand --share 'Take records as from a queue: GROUP is a share group'
             cand -v 'Log more to stderr; -vv logs even more'
             cand --verbose 'Log more to stderr; -vv logs even more'
             cand -q 'Log only errors, and show no progress or notes'
