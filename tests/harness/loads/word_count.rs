@@ -14,8 +14,10 @@ use rdkafka::consumer::BaseConsumer;
 use rdkafka::producer::ThreadedProducer;
 use tempfile::TempDir;
 
-use crate::clients::librdkafka::{self, Admin, MustDeliver, config};
+use crate::checkout;
+use crate::clients::librdkafka::{self, MustDeliver, config};
 use crate::peers::java;
+use crate::process::run;
 use crate::records::Record;
 use crate::signal::{self, Signal};
 
@@ -91,8 +93,10 @@ pub struct Input {
 
 impl Input {
     pub fn of(address: &str) -> Input {
-        let admin = Admin::new(address);
-        TOPICS.iter().for_each(|topic| admin.create(topic, PARTITIONS, &[]));
+        for topic in TOPICS {
+            let line = format!("topics create {topic} -p {PARTITIONS} -b {address}");
+            run(checkout::klog().args(line.split(' ')), b"", DEADLINE).output();
+        }
         let producer = librdkafka::producer(address, "none");
         Input { producer, model: Model::default(), lines: 0 }
     }
