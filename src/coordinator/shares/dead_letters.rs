@@ -10,6 +10,7 @@ use super::read::{self, led};
 use crate::base::{ErrorCode, Offset, TopicId, with_causes};
 use crate::config::{DEAD_LETTERS_ENABLED, ShareGroupConfig};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, build};
+use crate::log::Log;
 use crate::meta::{Command, ConfigResource, NewTopic, Topic, effective_config};
 use crate::record::{Batch, BatchOptions, Record, records, split_batches};
 use crate::share::DeadLetters;
@@ -117,6 +118,11 @@ impl SharePartition {
     /// The first records of a range that the log still has, and the offset up to which they reach.
     async fn originals(&self, first: i64, last: i64) -> Result<(Vec<Record>, i64), String> {
         let partition = self.leadership.partition.clone();
+        let is_hidden =
+            |log: &Log| (read::bound(log, false)..log.end()).contains(&Offset::new(first));
+        if is_hidden(&partition.log()) {
+            return Err("the high watermark of this new leader is below the record".to_owned());
+        }
         let read = move || {
             let from = partition.log().start().max(Offset::new(first));
             let found = partition.read(|log| read::find(log, from, READ_BYTES, false));

@@ -15,10 +15,12 @@ use rand::{RngExt, SeedableRng};
 
 use crate::checkout;
 use crate::clients::librdkafka::read_to_end;
+use crate::history::RecordLocation;
 use crate::loads::client_load::ClientLoad;
 use crate::loads::cluster_load::PARTITIONS;
 use crate::loads::load::number_of;
 use crate::process::run;
+use crate::records::Record;
 use crate::wait::{PATIENCE, until};
 
 pub const JOBS: &str = "jobs";
@@ -94,8 +96,9 @@ impl Queue {
         until("the share group continues", || (commits() > before + 10).then_some(()));
     }
 
-    /// Lets the members finish all records, and checks their history.
-    pub fn finish(self) {
+    /// Lets the members finish all records, and checks their history. Returns the number of dead
+    /// letters without a copy of their record.
+    pub fn finish(self) -> usize {
         let produced = self.producer.finish();
         until("the share group has no lag", || {
             let described = klog(&self.address, &format!("groups describe {GROUP} --format json"));
@@ -107,18 +110,30 @@ impl Queue {
             holds.entry(hold.number).or_default().push(hold);
         }
         let letters = read_to_end(&self.address, DEAD_LETTERS, PARTITIONS);
-        let letters: BTreeSet<u64> =
-            letters.iter().map(|it| number_of(it.value.as_deref().unwrap_or_default())).collect();
+        let bare = letters.iter().filter(|letter| letter.value.is_none()).count();
+        let letters: BTreeSet<[i64; 2]> = letters.iter().map(source).collect();
         let deliveries: usize = holds.values().map(Vec::len).sum();
         let (records, dead) = (produced.len(), letters.len());
-        println!("queue: {records} records, {deliveries} deliveries, {dead} dead letters");
-        for number in produced.iter().map(|it| it.number) {
+        println!(
+            "queue: {records} records, {deliveries} deliveries, {dead} dead letters, {bare} bare"
+        );
+        for RecordLocation { number, partition, offset } in produced {
             let own = holds.get(&number).map_or(&[][..], Vec::as_slice);
-            if let Some(fault) = fault(own, letters.contains(&number)) {
+            if let Some(fault) = fault(own, letters.contains(&[partition.into(), offset])) {
                 panic!("record {number} {fault}: {own:#?}");
             }
         }
+        bare
     }
+}
+
+/// The partition and offset that a dead letter names.
+fn source(letter: &Record) -> [i64; 2] {
+    ["__dlq.errors.partition", "__dlq.errors.offset"].map(|name| {
+        let header = letter.headers.iter().find(|it| it.key == name).expect("a header");
+        let text = String::from_utf8_lossy(header.value.as_deref().unwrap_or_default());
+        text.parse().expect("a number")
+    })
 }
 
 /// The broken promise in the deliveries of one record.

@@ -248,7 +248,7 @@ impl Running for Queue {
     }
 
     fn finish(self: Box<Self>, _: &mut KafkaCluster) {
-        Queue::finish(*self);
+        assert_eq!(Queue::finish(*self), 0, "dead letters lack their records");
     }
 }
 
