@@ -122,6 +122,8 @@ pub mod raft;
 #[doc(hidden)]
 pub mod record;
 #[doc(hidden)]
+pub mod remote;
+#[doc(hidden)]
 pub mod replica;
 #[doc(hidden)]
 pub mod share;

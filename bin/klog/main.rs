@@ -6,6 +6,7 @@
 //! prints, [`exit`] turns errors into messages and exit codes, and [`connect`] connects a client.
 
 mod admin_args;
+mod bucket;
 mod cli;
 mod client_args;
 mod cluster;

@@ -140,6 +140,9 @@ impl Node {
                 async move { node.apply_metadata().await }
             });
         }
+        if let Some(tiering) = &self.tiering {
+            tiering.follow_metadata(&self.image(), &self.effective_config());
+        }
         self.share_states.coordinator.follow_leadership();
         let groups_loaded = self.groups.follow_leadership();
         self.transactions.follow_leadership(&self.groups, groups_loaded);

@@ -33,10 +33,11 @@ apis! { $
         (guarded LIST_ALL_GROUPS = Describe Cluster, LIST_GROUP = Describe Group);
     sasl_handshake::SaslHandshakeRequest, 0..=1, Both, (open);
     api_versions::ApiVersionsRequest, 0..=5, Both, (open);
-    // One of the first two is enough. The last one shows the new topic's configs.
+    // One of the first two is enough. A restore can read any topic in the bucket. The last one
+    // shows the new topic's configs.
     create_topics::CreateTopicsRequest, 2..=7, Forwarded,
         (guarded CREATE_ANY_TOPIC = Create Cluster, CREATE_TOPIC = Create Topic,
-        SEE_NEW_CONFIGS = DescribeConfigs Topic);
+        RESTORE_TOPIC = Alter Cluster, SEE_NEW_CONFIGS = DescribeConfigs Topic);
     // One of the first two is enough. The last one shows whether the topic exists.
     delete_topics::DeleteTopicsRequest, 1..=6, Forwarded,
         (guarded DELETE_ANY_TOPIC = Delete Cluster, DELETE_TOPIC = Delete Topic,

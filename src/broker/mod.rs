@@ -4,6 +4,7 @@
 
 mod arrival;
 mod background;
+mod catalog;
 mod lobby;
 mod log_dirs;
 mod metrics;

@@ -4,7 +4,7 @@ use crate::cluster::Registered;
 use crate::config::BrokerConfig;
 use crate::meta::records::nodes::RegisterBrokerRecord;
 use crate::meta::{
-    Answer, CLAIMED_FEATURES, ClusterAnswer, ClusterCommand, Command, Joining, proven_epoch,
+    Answer, ClusterAnswer, ClusterCommand, Command, Joining, claimed_features, proven_epoch,
 };
 use crate::quorum::{ControllerStore, MetadataStore, SubmitError};
 
@@ -24,7 +24,7 @@ pub async fn register_own(
         incarnation_id: own.incarnation,
         broker_epoch,
         end_points: own.endpoints.clone(),
-        features: CLAIMED_FEATURES.map(Into::into).into(),
+        features: claimed_features(config).into_iter().map(Into::into).collect(),
         // The record's default is an empty name.
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: own.log_dirs.clone(),

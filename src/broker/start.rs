@@ -14,7 +14,7 @@ use super::roles::{NO_LEADER, Opened, Starting, UNREGISTERED, blocking, note_reg
 use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
-use super::{background, stored_configs, takeover};
+use super::{background, catalog, stored_configs, takeover};
 use crate::api::Node;
 use crate::cluster::{self, Cluster, Registered};
 use crate::config::{BrokerConfig, Listener as Address, Topology};
@@ -23,7 +23,7 @@ use crate::coordinator::CoordinatorTopic;
 use crate::meta::METADATA_VERSION_FEATURE;
 use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 use crate::os::{Os, Tasks};
-use crate::partition::{Partitions, Replication, Storage, dir_moves};
+use crate::partition::{Partitions, Replication, Storage, Tiering, dir_moves};
 use crate::quorum::{ControllerStore, MetadataStore};
 use crate::server::{Loggers, NodeLinks, Server, sasl_listeners, serve_listener};
 
@@ -53,6 +53,7 @@ impl Broker {
     ) -> Result<Broker, StartError> {
         let sasl = sasl_listeners(&config).map_err(StartError::Sasl)?;
         let links = NodeLinks::new(&config).map_err(|error| StartError::Sasl(vec![error]))?;
+        let bucket = catalog::open_bucket(&config)?;
         fit_descriptor_limit(&mut config);
         takeover::adopt_id(&mut config, &os);
         let (config, tasks) = (Arc::new(config), Tasks::default());
@@ -91,8 +92,14 @@ impl Broker {
             Partitions::new(dirs, dir_ids, is_missing, defaults, replication, high_watermarks);
         let (damaged_segments, damaged) = mpsc::unbounded_channel();
         let partitions = partitions.inspect_err(|_| tasks.stop())?.repaired_by(damaged_segments);
+        let partitions = Arc::new(partitions.with_bucket(bucket.is_some()));
+        let tiering = bucket.map(|bucket| {
+            Tiering::new((&config, &os, &tasks), &bucket, &cluster_id, partitions.clone())
+        });
+        let tiering =
+            tiering.transpose().map_err(StartError::Threads).inspect_err(|_| tasks.stop())?;
         let shared = (config.clone(), os.clone(), tasks.clone());
-        let storage = Storage::new(shared, store.clone(), partitions, unopened_dirs);
+        let storage = Storage::new(shared, store.clone(), (partitions, tiering), unopened_dirs);
         let cluster = match store
             .controller()
             .filter(|_| config.topology() != Topology::ControllerOnly)
@@ -123,8 +130,10 @@ impl Broker {
             this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
         stored_configs::check_protections(&node).inspect_err(|_| this.abandon())?;
+        catalog::create_folder(&node.config, &node.image()).inspect_err(|_| this.abandon())?;
         open_partitions(&node).await;
         background::start(&node);
+        catalog::start(&node);
         if let Some(cluster) = &node.cluster {
             note_registration(&node.os, node.partitions.dirs(), cluster.broker_epoch(), true);
             on_metadata(&node, |node| async move { node.apply_metadata().await });

@@ -85,6 +85,11 @@ pub enum StartError {
     /// The token for the metrics cannot be read.
     #[error("cannot serve metrics")]
     MetricsToken(#[from] TokenError),
+    /// The settings of the bucket are not usable.
+    #[error(transparent)]
+    Bucket(#[from] crate::remote::RemoteError),
+    #[error("cannot start the threads for tiered storage")]
+    Threads(#[source] std::io::Error),
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),

@@ -28,6 +28,8 @@ pub enum Outcome {
     Flush(Offset),
     /// Ask for the bounds of the leader's log.
     OutOfRange,
+    /// Begin behind the records that the leader has only in the bucket.
+    MovedToBucket,
     /// Try again after a pause.
     Failed,
 }
@@ -67,6 +69,7 @@ fn apply(context: &ClusterContext, fetched: Fetched) -> Outcome {
     match ErrorCode::from_wire(data.error_code) {
         ErrorCode::None => {}
         ErrorCode::OffsetOutOfRange => return Outcome::OutOfRange,
+        ErrorCode::OffsetMovedToTieredStorage => return Outcome::MovedToBucket,
         code => {
             // Right after an election, leader and follower may know different epochs.
             tracing::debug!(partition = %partition.id, error = code.name(), "the leader refused a fetch");

@@ -200,7 +200,7 @@ async fn ask(
             match ErrorCode::from_wire(data.error_code) {
                 ErrorCode::None if has_records && bytes(&data) == 0 => continue,
                 ErrorCode::None => apply(context, elected, broker, position, Ok(data)).await,
-                ErrorCode::OffsetOutOfRange => {
+                ErrorCode::OffsetOutOfRange | ErrorCode::OffsetMovedToTieredStorage => {
                     let start =
                         start_of_replica(&connection, &elected.partition, &position).await?;
                     let start = Err(start.unwrap_or_default());

@@ -353,6 +353,20 @@ impl Fetcher {
                     _ => true,
                 }
             }
+            Outcome::MovedToBucket => {
+                let (partition, sent) = (followed.partition.clone(), followed.sent);
+                if let (Ok(connection), Some(position)) = (self.connection().await, sent) {
+                    out_of_range::begin_behind_bucket(
+                        &self.context,
+                        &connection,
+                        &partition,
+                        position,
+                    )
+                    .await;
+                }
+                // The other partitions do not wait for the bucket.
+                true
+            }
             Outcome::Failed => true,
         };
         let pause = self.pause(self.followed.get(&key).map_or(0, |followed| followed.failures));

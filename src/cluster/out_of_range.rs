@@ -13,6 +13,7 @@ use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOf
 const TIMEOUT: Duration = Duration::from_secs(30);
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
+const EARLIEST_LOCAL: i64 = -4;
 /// The replica id with which a follower answers too.
 const DEBUGGING: i32 = -2;
 
@@ -32,7 +33,7 @@ pub async fn reset(
 ) -> Result<(), NotReset> {
     let own = context.config.node_id;
     let end = offset(own, connection, partition, position, LATEST).await;
-    let start = offset(own, connection, partition, position, EARLIEST).await;
+    let start = offset(own, connection, partition, position, earliest(partition)).await;
     let (start, end) = match (start, end) {
         (Ok(Some(start)), Ok(Some(end))) => (start, end),
         (Err(error), _) | (_, Err(error)) => {
@@ -67,6 +68,25 @@ pub async fn reset(
     tokio::task::spawn_blocking(reset).await.unwrap_or(Err(NotReset))
 }
 
+/// Lets the replica begin where the leader's local log starts, unless a request fails.
+pub async fn begin_behind_bucket(
+    context: &ClusterContext,
+    connection: &Arc<RequestConnection>,
+    partition: &Arc<Partition>,
+    position: FetchPosition,
+) {
+    let start =
+        offset(context.config.node_id, connection, partition, &position, EARLIEST_LOCAL).await;
+    if let (Some(tiering), Ok(Some(start))) = (&context.tiering, start) {
+        tiering.begin_follower(partition, position, start);
+    }
+}
+
+/// Replicas copy only from each other's disks. Older Kafkas do not know EARLIEST_LOCAL.
+fn earliest(partition: &Partition) -> i64 {
+    if partition.log().is_tiered() { EARLIEST_LOCAL } else { EARLIEST }
+}
+
 /// The start of a log on a broker that need not lead.
 ///
 /// # Errors
@@ -76,7 +96,7 @@ pub async fn start_of_replica(
     partition: &Partition,
     position: &FetchPosition,
 ) -> Result<Option<Offset>, PeerError> {
-    offset(DEBUGGING, connection, partition, position, EARLIEST).await
+    offset(DEBUGGING, connection, partition, position, earliest(partition)).await
 }
 
 async fn offset(

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crate::base::{ErrorCode, TopicId, millis, with_causes};
 use crate::config::BrokerConfig;
 use crate::meta::records::nodes::BrokerEndpoint;
-use crate::meta::{BROKER_FEATURES, CLAIMED_FEATURES, Image};
+use crate::meta::{BROKER_FEATURES, Image, claimed_features};
 use crate::quorum::{ControllerLink, MetadataStore};
 use crate::wire::UnknownTags;
 use crate::wire::broker_registration::BrokerRegistrationRequest;
@@ -83,7 +83,7 @@ async fn send(
         cluster_id: broker.cluster_id.as_str().into(),
         incarnation_id: broker.incarnation,
         listeners: broker.endpoints.iter().map(Into::into).collect(),
-        features: CLAIMED_FEATURES.map(Into::into).into(),
+        features: claimed_features(config).into_iter().map(Into::into).collect(),
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: broker.log_dirs.clone(),
         previous_broker_epoch: broker.previous_epoch,

@@ -8,6 +8,7 @@ use super::broker_values::*;
 use super::cluster::{ClusterConfig, QuorumConfig, ReplicaSelector};
 use super::key_table::broker_config;
 use super::metrics::{MetricsSecurity, hidden, metrics_listener, path, path_text, secret};
+use super::remote::{RemoteConfig, bucket_url};
 use super::value::{boolean, fraction, list, number, word};
 use super::{Listener, QuotaConfig, SecurityConfig, SecurityProtocol, Source, TopicConfig};
 use crate::base::Secret;
@@ -30,6 +31,8 @@ broker_config! {
         pub quorum: QuorumConfig,
         /// The measurement of quotas, and the limits of new connections.
         pub quotas: QuotaConfig,
+        /// The bucket for tiered storage.
+        pub remote: RemoteConfig,
         /// The defaults for all topics.
         pub topic: TopicConfig,
         /// The sources of all keys that are set.
@@ -316,12 +319,32 @@ broker_config! {
         "The token that clients need for `/metrics`, as `Authorization: Bearer TOKEN`. `klog.metrics.token.file` is the safer place.";
     "klog.metrics.token.file", String, "empty", metrics_security.token_file, |v| path(v), show |it| path_text(it.as_ref()),
         "A file with the token that clients need for `/metrics`. A changed token takes effect at once.";
+    "klog.remote.access.key.id", String, "empty" " (AWS_ACCESS_KEY_ID)", remote.access_key_id, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
+        "The id of the access key for the bucket.";
+    "klog.remote.cache.bytes", Long, "268435456" " (256 MiB)", remote.cache_bytes, |v| number(v, 1 << 20, LONG)? as u64,
+        "The most memory for objects that consumers read from the bucket, in bytes.";
+    "klog.remote.endpoint", String, "empty" " (AWS_ENDPOINT_URL, or else Amazon S3)", remote.endpoint, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
+        "The address of a store with the API of S3, as `https://host:port`.";
+    "klog.remote.machine.role", Boolean, "false", remote.machine_role, |v| boolean(v)?,
+        "Asks the cloud for the credentials of this machine, container or pod, instead of using an access key.";
+    "klog.remote.region", String, "empty" " (AWS_REGION, or else us-east-1)", remote.region, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
+        "The region of the bucket.";
+    "klog.remote.secret.access.key", Password, "empty" " (AWS_SECRET_ACCESS_KEY)", remote.secret_access_key, |v| secret(v), show |it| hidden(it.as_ref()),
+        "The secret of the access key for the bucket.";
+    "klog.remote.url", String, "empty" " (no tiered storage)", remote.url, |v| bucket_url(v)?, show |it| it.as_ref().map_or(String::new(), ToString::to_string),
+        "The bucket for topics with `remote.storage.enable=true`, the same on all nodes: `s3://BUCKET/PREFIX`, or `file:///FOLDER`.";
     "max.connection.creation.rate", Int, "2147483647" " (no limit)" [Dynamic], quotas.connection_rate, |v| number(v, 0, INT)?,
         "The maximum number of new connections per second. klog accepts further ones later. `listener.name.NAME.max.connection.creation.rate` is the limit of one listener.";
     "quota.window.num", Int, "11", quotas.windows, |v| number(v, 1, INT)?,
         "How many windows of `quota.window.size.seconds` the rates of clients and of new connections are measured over.";
     "quota.window.size.seconds", Int, "1", quotas.window_seconds, |v| number(v, 1, INT)?,
         "The length of such a window, in seconds.";
+    "remote.log.manager.copy.max.bytes.per.second", Long, "9223372036854775807" " (no limit)" [Dynamic], remote.copy_bytes_per_second, |v| number(v, 1, LONG)? as u64,
+        "How fast this broker uploads segments to the bucket, in bytes per second.";
+    "remote.log.manager.fetch.max.bytes.per.second", Long, "9223372036854775807" " (no limit)" [Dynamic], remote.fetch_bytes_per_second, |v| number(v, 1, LONG)? as u64,
+        "How fast all consumers together get records from the bucket through this broker, in bytes per second.";
+    "remote.log.manager.task.interval.ms", Long, "30000", remote.interval_ms, |v| number(v, 1, LONG)?,
+        "The time between two rounds of uploads and retention in the bucket, and between two copies of the groups' offsets, in ms.";
 }
 
 impl BrokerConfig {

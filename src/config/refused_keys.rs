@@ -41,8 +41,8 @@ const TOKENS: MissingFeature = MissingFeature {
     remedy: "write delegation.token.secret.key instead",
 };
 const TIERED: MissingFeature = MissingFeature {
-    reason: "klog has no tiered storage, and would hide records that are only in remote storage",
-    remedy: "let Kafka copy them back first, or keep this broker on Kafka",
+    reason: "klog cannot read Apache Kafka's remote storage, and would hide the records that are only there",
+    remedy: "let Kafka copy them back first, or keep this broker on Kafka; klog.remote.url alone turns klog's tiered storage on",
 };
 const JAVA_TLS: MissingFeature = MissingFeature {
     reason: "klog runs no Java classes and has its own TLS",

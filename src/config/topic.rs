@@ -1,5 +1,6 @@
 //! The typed configuration of a topic. `topic_keys.rs` documents the keys.
 
+use super::remote::TopicTiering;
 use super::throttled_replicas::ThrottledReplicas;
 
 /// `compression.type`
@@ -78,6 +79,8 @@ pub struct TopicConfig {
     pub leader_throttled: ThrottledReplicas,
     /// `follower.replication.throttled.replicas`.
     pub follower_throttled: ThrottledReplicas,
+    /// `remote.*` and `local.retention.*`.
+    pub tiering: TopicTiering,
 }
 
 impl Default for TopicConfig {
@@ -112,6 +115,7 @@ impl Default for TopicConfig {
             min_insync_replicas: 1,
             leader_throttled: ThrottledReplicas::NONE,
             follower_throttled: ThrottledReplicas::NONE,
+            tiering: TopicTiering::default(),
         }
     }
 }

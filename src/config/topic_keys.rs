@@ -4,7 +4,7 @@ use super::key::{Key, Kind};
 use super::throttled_replicas::ThrottledReplicas;
 use super::topic::{CompressionType, TopicConfig};
 use super::unused_topic_keys::unused_topic_key;
-use super::value::{InvalidValue, fraction, list, number, word};
+use super::value::{InvalidValue, boolean, fraction, list, number, word};
 
 const INT: i64 = i32::MAX as i64;
 const LONG: i64 = i64::MAX;
@@ -107,6 +107,12 @@ topic_keys! {
     "leader.replication.throttled.replicas", List,
         "The replicas to which `leader.replication.throttled.rate` applies, as `partition:broker`, separated by commas; `*` for all. No effect on a single node. Default: empty.",
         |c, v| c.leader_throttled = ThrottledReplicas::parse(v)?, |c| c.leader_throttled;
+    "local.retention.bytes", "log.local.retention.bytes", Long,
+        "With tiered storage, deletes the oldest uploaded segments from the broker's disk while at least this many bytes remain there; -1 disables this. Default: -2 (as `retention.bytes`).",
+        |c, v| c.tiering.local_retention_bytes = number(v, -2, LONG)?, |c| c.tiering.local_retention_bytes;
+    "local.retention.ms", "log.local.retention.ms", Long,
+        "With tiered storage, deletes an uploaded segment from the broker's disk when its newest record is older than this, in ms; -1 disables this. Default: -2 (as `retention.ms`).",
+        |c, v| c.tiering.local_retention_ms = number(v, -2, LONG)?, |c| c.tiering.local_retention_ms;
     "max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", Long,
         "The longest time until a record is compacted, in ms, whatever `min.cleanable.dirty.ratio` is. Default: 9223372036854775807 (no limit).",
         |c, v| c.max_compaction_lag_ms = number(v, 1, LONG)?, |c| c.max_compaction_lag_ms;
@@ -134,6 +140,21 @@ topic_keys! {
     "min.insync.replicas", "min.insync.replicas", Int,
         "How many replicas must have a record before klog acknowledges it to a producer with acks=all. Default: 1.",
         |c, v| c.min_insync_replicas = number(v, 1, INT)? as i32, |c| c.min_insync_replicas;
+    "remote.copy.lag.bytes", "log.remote.copy.lag.bytes", Long,
+        "Ends the delay of an upload once this many bytes follow the segment. Default: -1 (as `local.retention.bytes`).",
+        |c, v| c.tiering.copy_lag_bytes = number(v, -1, LONG)?, |c| c.tiering.copy_lag_bytes;
+    "remote.copy.lag.ms", "log.remote.copy.lag.ms", Long,
+        "Delays the upload of a segment until its newest record is this old, in ms; -1 means `local.retention.ms`. Default: 0.",
+        |c, v| c.tiering.copy_lag_ms = number(v, -1, LONG)?, |c| c.tiering.copy_lag_ms;
+    "remote.log.copy.disable", Boolean,
+        "Stops the uploads of a tiered topic. Its records in the bucket stay readable. Default: false.",
+        |c, v| c.tiering.copy_disable = boolean(v)?, |c| c.tiering.copy_disable;
+    "remote.log.delete.on.disable", Boolean,
+        "Allows turning `remote.storage.enable` off, which deletes the topic's records in the bucket. Default: false.",
+        |c, v| c.tiering.delete_on_disable = boolean(v)?, |c| c.tiering.delete_on_disable;
+    "remote.storage.enable", Boolean,
+        "Uploads the topic's sealed segments to the bucket in `klog.remote.url`. Default: false.",
+        |c, v| c.tiering.enable = boolean(v)?, |c| c.tiering.enable;
     "retention.bytes", "log.retention.bytes", Long,
         "Deletes the oldest segments of a partition while at least this many bytes remain; -1 disables this. Default: -1.",
         |c, v| c.retention_bytes = number(v, i64::MIN, LONG)?.max(-1), |c| c.retention_bytes;

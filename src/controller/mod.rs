@@ -33,6 +33,8 @@ pub struct Controller {
     pub cluster_id: String,
     /// The address for other nodes.
     pub endpoint: BrokerEndpoint,
+    /// The features in its registration.
+    features: Vec<(&'static str, i16, i16)>,
     /// Whether it probes the machines of silent brokers. A configured session timeout wins.
     pub probes_machines: bool,
     session_ms: i64,
@@ -63,6 +65,7 @@ impl Controller {
             store,
             cluster_id,
             endpoint,
+            features: crate::meta::claimed_features(config),
             probes_machines: config.is_default("broker.session.timeout.ms"),
             heard_at: Mutex::default(),
             session_ms: config.broker_session_ms,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Controller;
-use crate::meta::{CLAIMED_FEATURES, ClusterCommand};
+use crate::meta::ClusterCommand;
 use crate::quorum::MetadataStore;
 use crate::wire::controller_registration::ControllerRegistrationRequest;
 
@@ -38,7 +38,7 @@ fn registration(controller: &Controller) -> ControllerRegistrationRequest {
         controller_id: controller.store.node(),
         incarnation_id: controller.store.new_id(),
         listeners: vec![(&controller.endpoint).into()],
-        features: CLAIMED_FEATURES.map(Into::into).into(),
+        features: controller.features.iter().copied().map(Into::into).collect(),
         ..Default::default()
     }
 }

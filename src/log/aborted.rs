@@ -25,7 +25,11 @@ impl Log {
         Read::from_result(self.find_aborted(from, slice))
     }
 
-    fn find_aborted(&self, from: Offset, slice: &LogSlice) -> Result<Vec<AbortedTxn>, Interrupt> {
+    pub(super) fn find_aborted(
+        &self,
+        from: Offset,
+        slice: &LogSlice,
+    ) -> Result<Vec<AbortedTxn>, Interrupt> {
         let mut found = Vec::new();
         if slice.bytes == 0 {
             return Ok(found);

@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use super::Log;
 use super::error::StorageError;
 use super::file_names::LEADER_EPOCH_CHECKPOINT;
+use super::tiering::BucketState;
 use super::truncation_count::SeenTruncations;
-use crate::base::Millis;
+use crate::base::{Millis, Offset};
 
 impl Log {
     /// Tells later whether the log was truncated or replaced since this call. File ranges that were
@@ -24,6 +25,9 @@ impl Log {
     pub fn prepare_to_replace(&mut self, current: &Log) -> Result<(), StorageError> {
         self.delete_pending_files(Millis(i64::MAX))?;
         self.epochs.copy(&current.epochs, &*self.os.disk)?;
+        if current.is_tiered() && current.relies_on_bucket() {
+            self.set_uploaded_end(Offset::ZERO)?;
+        }
         self.flush_all()?;
         self.sync_names()
     }
@@ -53,6 +57,8 @@ impl Log {
         self.unsettled_markers.settle(self.settled());
         self.was_compacted |= current.was_compacted;
         self.appended_bytes = current.appended_bytes;
+        self.bucket =
+            BucketState { is_marked: false, uploaded_end: Offset::ZERO, ..current.bucket };
         self.assert_invariants();
     }
 

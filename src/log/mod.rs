@@ -49,6 +49,7 @@ mod segment;
 mod segment_copy;
 #[cfg(test)]
 mod tests;
+mod tiering;
 mod timestamps;
 mod truncation;
 mod truncation_count;
@@ -87,6 +88,7 @@ pub use recovery::{RecoveryReport, RecoveryStart};
 pub use scan::{ChecksumScan, FileBatch, HeaderScan, ScanError};
 pub use segment::LargestTimestamp;
 pub use segment_copy::{CopyError, SegmentCopy};
+pub use tiering::{BUCKET_MARK, Upload};
 pub use truncation_count::SeenTruncations;
 
 use crate::base::Millis;
@@ -132,6 +134,7 @@ pub struct Log {
     truncations: TruncationCount,
     /// `None` for a log that was opened without its directory.
     checkpoints: Option<Arc<DirCheckpoints>>,
+    bucket: tiering::BucketState,
     appended_bytes: u64,
     metrics: Arc<DirMetrics>,
 }
@@ -179,6 +182,9 @@ impl Log {
     }
 
     pub fn set_config(&mut self, config: Arc<TopicConfig>) {
+        if self.is_tiered() && !config.tiering.enable {
+            self.forget_bucket();
+        }
         self.config = config;
     }
 

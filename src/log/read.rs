@@ -50,7 +50,7 @@ impl Log {
         Read::from_result(self.find_slice(from, bound, max_bytes, at_least_one))
     }
 
-    fn find_slice(
+    pub(super) fn find_slice(
         &self,
         from: Offset,
         bound: Offset,

@@ -45,12 +45,24 @@ impl Log {
     /// Why the first segment has to be deleted now; `None` if it stays. In the order of Kafka's
     /// `UnifiedLog.deleteOldSegments`.
     pub fn due_for_deletion(&self, now: Millis) -> Result<Option<DeletionReason>, StorageError> {
-        let (first, config) = (&self.segments[0], &self.config);
         let next = self.segments.get(1).map(|next| next.base);
         if next.is_some_and(|next| next <= self.start.get()) {
             return Ok(Some(DeletionReason::Start(self.start)));
         }
-        if !config.delete || (next.is_none() && first.size == 0) {
+        if self.is_tiered() && next.map_or(self.end, Offset::new) > self.bucket.uploaded_end {
+            return Ok(None);
+        }
+        self.exceeds_local_retention(now)
+    }
+
+    /// The limit that the first segment exceeds. In a tiered log it may still wait for its upload.
+    pub fn exceeds_local_retention(
+        &self,
+        now: Millis,
+    ) -> Result<Option<DeletionReason>, StorageError> {
+        let (first, next) = (&self.segments[0], self.segments.get(1).map(|next| next.base));
+        let (retention_ms, retention_bytes) = self.config.local_retention();
+        if next.is_none() && first.size == 0 {
             return Ok(None);
         }
         // Records above the high watermark may still be replaced by those of a new leader.
@@ -58,15 +70,14 @@ impl Log {
             return Ok(None);
         }
         let rest = self.size_bytes().saturating_sub(first.size);
-        if u64::try_from(config.retention_bytes).is_ok_and(|kept| rest >= kept) {
-            return Ok(Some(DeletionReason::Size { retention_bytes: config.retention_bytes }));
+        if u64::try_from(retention_bytes).is_ok_and(|kept| rest >= kept) {
+            return Ok(Some(DeletionReason::Size { retention_bytes }));
         }
         // An unverified time index must not cost records: see `check_before_retention`.
         if !first.max_timestamp_is_verified {
             return Ok(None);
         }
         let expired = self.expired(first, now)?;
-        let retention_ms = config.retention_ms;
         Ok(expired.map(|largest_timestamp| DeletionReason::Age { largest_timestamp, retention_ms }))
     }
 
@@ -76,8 +87,8 @@ impl Log {
         segment: &Segment,
         now: Millis,
     ) -> Result<Option<LargestTimestamp>, StorageError> {
-        let retention_ms = self.config.retention_ms;
-        if !self.config.delete || retention_ms < 0 {
+        let (retention_ms, _) = self.config.local_retention();
+        if retention_ms < 0 {
             return Ok(None);
         }
         let newest = segment.largest_timestamp(&self.files)?;

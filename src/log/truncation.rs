@@ -50,7 +50,9 @@ impl Log {
         }
         let at = self.segments.partition_point(|segment| segment.base <= end.get()) - 1;
         let (position, end) = self.position_of_end(at, end).map_err(|error| self.failed(error))?;
-        if end == self.start {
+        // A tiered log keeps the producer snapshot at its start.
+        let keeps_producers = self.is_tiered() && self.segments[at].base == end.get();
+        if end == self.start && !keeps_producers {
             // The last batch may begin below the start. Without it, the files would end there too.
             return self.truncate_fully_to(end, self.os.clock.now());
         }
@@ -113,6 +115,7 @@ impl Log {
     /// Makes plans from before void, and lowers the checkpoints of the log's directory.
     fn begin_truncation(&mut self, end: Offset) -> Result<(), StorageError> {
         self.truncations.increment();
+        self.bucket.uploaded_end = self.bucket.uploaded_end.min(end);
         self.verifications.clear();
         self.checkpoints.as_ref().map_or(Ok(()), |checkpoints| {
             checkpoints.truncate(&*self.os.disk, &self.partition, end)

@@ -28,6 +28,8 @@ pub enum Command {
     DeleteTopics { ids: Vec<TopicId>, trash: TrashTime },
     /// Restores or removes deleted topics.
     Trash(TrashCommand),
+    /// Notes that the bucket has no objects of a discarded topic.
+    ForgetTiered(TopicId),
     /// Adds partitions to different topics. A refused topic does not affect the others.
     CreatePartitions { topics: Vec<MorePartitions>, dirs: Vec<DirLoad> },
     /// Sets and unsets configs of one resource. `replace` unsets the configs that are not named.
@@ -139,6 +141,7 @@ impl Command {
                 Ok(topics(topics::delete_topics(image, ids, *trash)))
             }
             Command::Trash(command) => command.decide(image).map(done),
+            Command::ForgetTiered(id) => Ok(done(super::tiering::forget(image, *id))),
             Command::CreatePartitions { topics: more, dirs } => {
                 topics::create_partitions(image, more, dirs).map(topics)
             }

@@ -140,13 +140,35 @@ fn check_changed(
         let together = match scope {
             ConfigScope::ClientMetrics(_) => Ok(()),
             ConfigScope::Group(_) => broker.check_group_sessions(wanted),
-            ConfigScope::Topic(_) | ConfigScope::Broker(_) => check_lags(defaults, wanted, changed),
+            ConfigScope::Topic(_) => check_lags(defaults, wanted, changed)
+                .and_then(|()| check_tiering(defaults, wanted, changed)),
+            ConfigScope::Broker(_) => check_lags(defaults, wanted, changed),
         };
         wrong.extend(together.err());
     }
     match wrong.is_empty() {
         true => Ok(()),
         false => Err(Refused { code: scope.refusal(), message: wrong.join("; ") }),
+    }
+}
+
+/// Checks the retention and the policy of a tiered topic, if one of them changes.
+fn check_tiering(
+    defaults: &TopicConfig,
+    wanted: &BTreeMap<String, String>,
+    changed: &[&str],
+) -> Result<(), String> {
+    let matters = |name: &&str| {
+        ["remote.", "local.", "retention.", "cleanup."].iter().any(|it| name.starts_with(it))
+    };
+    let mut config = defaults.clone();
+    for (name, value) in wanted {
+        // A stored value may be invalid; then the default applies.
+        let _ = config.take(name, value);
+    }
+    match config.tiering.enable && changed.iter().any(matters) {
+        true => config.check_tiering(),
+        false => Ok(()),
     }
 }
 
@@ -228,6 +250,13 @@ pub(super) fn alter_configs(
         let message = format!("topic '{topic}' does not exist");
         return Err(Refused { code: ErrorCode::UnknownTopicOrPartition, message });
     }
+    let tiering = match scope {
+        ConfigScope::Topic(name) => image
+            .topic(name)
+            .map(|topic| super::tiering::after_change(image, topic, (&current, &wanted))),
+        _ => None,
+    }
+    .transpose()?;
     let unset = current.keys().filter(|name| !wanted.contains_key(*name));
     let mut records: Vec<ConfigChange> = unset.map(|name| (name.clone(), None)).collect();
     let follows = match changed.contains(&MIN_ISR) {
@@ -235,7 +264,8 @@ pub(super) fn alter_configs(
         false => None,
     };
     records.extend(wanted.into_iter().map(|(name, value)| (name, Some(value))));
-    Ok(change_configs(image, &resource, &records).into_iter().chain(follows).collect())
+    let records = change_configs(image, &resource, &records);
+    Ok(tiering.into_iter().flatten().chain(records).chain(follows).collect())
 }
 
 fn apply(

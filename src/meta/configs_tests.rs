@@ -64,7 +64,7 @@ fn invalid_changes_get_the_code_invalid_config() {
         ("segment.ms", ConfigOp::Append("7".into())),
         ("cleanup.policy", ConfigOp::Append("compress".into())),
         ("cleanup.policy", ConfigOp::Set(",".into())),
-        ("remote.storage.enable", ConfigOp::Set("true".into())),
+        ("remote.storage.enable", ConfigOp::Set("perhaps".into())),
     ];
     for (name, wrong) in bad {
         assert_eq!(

@@ -31,6 +31,7 @@ mod sessions;
 mod stored;
 #[cfg(test)]
 mod tests;
+mod tiering;
 mod tokens;
 mod topic_changes;
 mod topics;
@@ -56,6 +57,7 @@ pub use placement::RESERVATION_RACK;
 pub use records::{MetadataRecord, RecordError};
 pub use registrations::{BrokerChange, Joining, is_replica_offline, proven_epoch};
 pub use sessions::{PROBE_MARK, Sessions, asks_for_probes};
+pub use tiering::claimed_features;
 pub use tokens::{NewToken, TokenChange, TokenRules, is_expired as is_token_expired};
 pub use topic_changes::TopicChanges;
 pub use topics::{MAX_NEW_PARTITIONS, MorePartitions, NewTopic};

@@ -97,6 +97,8 @@ fn reassign(
     let rules = Rules::of(image, topic, &may_lead);
     let next = match target {
         Some(target) => {
+            let added = target.iter().copied().filter(|id| !partition.replicas.contains(id));
+            super::tiering::check_hosts(image, topic.id, &Vec::from_iter(added))?;
             let next = begin(image, partition, target)?;
             if !may_resize && target.len() != size(partition) {
                 let message =

@@ -9,8 +9,10 @@ use super::image::{ConfigResource, Image, config_record};
 use super::placement::Placement;
 use super::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
 use super::registrations::is_active;
+use super::tiering;
 use super::trash::{self, TrashTime};
 use crate::base::{ErrorCode, TopicId, TopicName};
+use crate::config::{REMOTE_STORAGE_ENABLE, RESTORE_FROM};
 
 /// The most partitions that one request may create, as in Kafka. More are a mistake or an attack.
 pub const MAX_NEW_PARTITIONS: i32 = 10_000;
@@ -68,9 +70,20 @@ fn create_topic(
     } else {
         check_assignments(image, &topic.assignments)?
     };
-    let mut records = vec![
+    let config =
+        |key: &str| topic.configs.iter().find(|(name, _)| name == key).map(|(_, it)| &**it);
+    let mut records =
+        match (config(REMOTE_STORAGE_ENABLE).is_some_and(tiering::is_true), config(RESTORE_FROM)) {
+            (true, source) => tiering::enable(image, (&name, id), source)?,
+            (false, Some(_)) => {
+                let message = format!("{RESTORE_FROM} needs {REMOTE_STORAGE_ENABLE}=true");
+                return refuse(ErrorCode::InvalidConfig, message);
+            }
+            (false, None) => Vec::new(),
+        };
+    records.push(
         TopicRecord { name: topic.name.as_str().into(), topic_id: id, ..Default::default() }.into(),
-    ];
+    );
     for (at, replicas) in assignments.into_iter().enumerate() {
         records.push(new_partition(image, id, at as i32, replicas, dirs)?.into());
     }
@@ -79,6 +92,7 @@ fn create_topic(
         topic
             .configs
             .iter()
+            .filter(|(name, _)| name != RESTORE_FROM)
             .map(|(name, value)| config_record(&resource, name, Some(value)).into()),
     );
     Ok(records)
@@ -199,6 +213,7 @@ pub(super) fn delete_topics(image: &Image, ids: &[TopicId], time: TrashTime) -> 
         Some(topic) => {
             records.extend(trash::put(image, topic, time));
             records.push(RemoveTopicRecord { topic_id: *id, ..Default::default() }.into());
+            records.extend(tiering::set_discarded(image, *id, true));
             Ok(*id)
         }
         None => refuse(ErrorCode::UnknownTopicId, "the topic does not exist"),
@@ -257,6 +272,7 @@ fn add_partitions(
             given.clone()
         }
     };
+    replicas.iter().try_for_each(|replicas| tiering::check_hosts(image, topic.id, replicas))?;
     let numbered = (current..).zip(replicas);
     let record = |(at, replicas)| {
         new_partition(image, topic.id, at, replicas, dirs).map(MetadataRecord::from)

@@ -12,8 +12,9 @@ use super::features::node_without;
 use super::image::{ConfigResource, Image, ResourceKind, Topic, config_record};
 use super::records::topics::{PartitionRecord, TopicRecord};
 use super::registrations::is_active;
+use super::tiering;
 use crate::base::{ErrorCode, Millis, TopicId, TopicName};
-use crate::config::BrokerConfig;
+use crate::config::{BrokerConfig, REMOTE_STORAGE_ENABLE};
 
 /// The feature that nodes with a trash claim. It is never finalized.
 pub(super) const TRASH_FEATURE: &str = "klog.trash.version";
@@ -217,6 +218,9 @@ fn restore(image: &Image, entry: Trashed<'_>) -> Result<Vec<MetadataRecord>, Ref
     }
     let topic_id = entry.id;
     let topic = TopicRecord { name: name.as_str().into(), topic_id, ..Default::default() };
+    let is_tiered = entry
+        .with_prefix(CONFIG)
+        .any(|(key, value)| key == REMOTE_STORAGE_ENABLE && tiering::is_true(value));
     let mut records = vec![topic.into()];
     let partitions = entry.with_prefix(REPLICAS).flat_map(|(_, all)| all.split_terminator(';'));
     for (partition_id, text) in (0..).zip(partitions) {
@@ -236,6 +240,9 @@ fn restore(image: &Image, entry: Trashed<'_>) -> Result<Vec<MetadataRecord>, Ref
     }
     if records.len() != 1 + entry.partitions() {
         return damaged();
+    }
+    if is_tiered {
+        records.splice(..0, tiering::set_discarded(image, topic_id, false));
     }
     let topic = ConfigResource::topic(&name);
     let configs = entry.with_prefix(CONFIG);

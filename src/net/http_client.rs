@@ -92,9 +92,13 @@ async fn exchange(url: &HttpUrl, tls: &Tls, asked: HttpRequest) -> Result<HttpAn
     }
 }
 
-async fn connect(url: &HttpUrl, tls: &Tls) -> Result<Join<ReadHalf, WriteHalf>, HttpError> {
+pub(super) async fn connect(
+    url: &HttpUrl,
+    tls: &Tls,
+) -> Result<Join<ReadHalf, WriteHalf>, HttpError> {
     let unreachable = |cause: io::Error| HttpError::Unreachable(with_causes(&cause));
     let stream = TcpStream::connect((&*url.host, url.port)).await.map_err(unreachable)?;
+    stream.set_nodelay(true).map_err(unreachable)?;
     let stream = match url.is_secure() {
         false => Stream::Plain(stream),
         true => tls.connect(&url.host, stream).await.map_err(|cause| {

@@ -17,6 +17,8 @@ mod connection_limits;
 mod file_descriptors;
 mod frame;
 mod http_client;
+#[cfg(feature = "s3")]
+mod http_pool;
 mod link;
 mod listener;
 mod local_host;
@@ -43,6 +45,8 @@ pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use http_client::{HttpAnswer, HttpError, HttpRequest};
+#[cfg(feature = "s3")]
+pub use http_pool::{HttpPool, PoolError};
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;

@@ -13,6 +13,7 @@ use super::damaged_segment::DamagedSegments;
 use super::flush_batcher::FlushBatcher;
 use super::future_log::FutureLog;
 use super::parked_fetches::{ParkedFetches, Waiter, WakeOn};
+use super::tiering::Tier;
 use crate::base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
 use crate::log::{self, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
 use crate::replica::{AppendError, Assignment, Replica, Role, Transition};
@@ -26,6 +27,8 @@ pub struct Partition {
     dir: ArcSwap<LogDir>,
     /// The copy in another log directory that will replace the log.
     pub future: Mutex<Option<Arc<FutureLog>>>,
+    /// The remote part, while the topic is tiered.
+    pub(super) tier: Mutex<Option<Arc<Tier>>>,
     replica: Mutex<Replica>,
     /// The replica's leader epoch, and whether this broker leads. Changed under the replica's lock.
     leader_epoch: AtomicI32,
@@ -61,6 +64,7 @@ impl Partition {
             topic_id,
             dir: ArcSwap::new(dir),
             future: Mutex::default(),
+            tier: Mutex::default(),
             flushes: FlushBatcher::new(log.recovery_point()),
             replica: Mutex::new(Replica::new(broker, log)),
             leader_epoch: AtomicI32::new(0),

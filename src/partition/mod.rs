@@ -19,6 +19,7 @@ mod partitions;
 mod retention;
 mod scrub;
 mod storage;
+mod tiering;
 mod unacknowledged;
 pub mod upkeep;
 
@@ -36,5 +37,6 @@ pub use self::partitions::{
 };
 pub use self::retention::DeletionReport;
 pub use self::storage::Storage;
+pub use self::tiering::{RemoteOffset, Tiering};
 pub use self::unacknowledged::Unacknowledged;
 pub use self::upkeep::SYNC_WHOLE_DIR_AT;

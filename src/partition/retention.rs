@@ -30,7 +30,7 @@ pub fn enforce(storage: &Storage, applies: impl Fn(&TopicConfig) -> bool) {
 }
 
 /// Deletes one segment at a time, because the age of the next one may need a check first.
-fn delete_expired(
+pub(super) fn delete_expired(
     partition: &Arc<Partition>,
     now: Millis,
     deletion: &mut Deletion,

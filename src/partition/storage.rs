@@ -9,6 +9,7 @@ use tokio::sync::Semaphore;
 use super::dir_moves::MoveLimits;
 use super::fetch_sessions::FetchSessions;
 use super::partitions::Partitions;
+use super::tiering::Tiering;
 use crate::base::Millis;
 use crate::config::BrokerConfig;
 use crate::meta::{Image, effective_config};
@@ -22,6 +23,8 @@ pub struct Storage {
     pub os: Os,
     pub store: Arc<dyn MetadataStore>,
     pub partitions: Arc<Partitions>,
+    /// `None` without `klog.remote.url`.
+    pub tiering: Option<Arc<Tiering>>,
     /// When they stop, parked requests are answered with the data that is there.
     pub tasks: Tasks,
     pub fetch_sessions: FetchSessions,
@@ -36,7 +39,7 @@ impl Storage {
     pub fn new(
         (config, os, tasks): (Arc<BrokerConfig>, Os, Tasks),
         store: Arc<dyn MetadataStore>,
-        partitions: Partitions,
+        (partitions, tiering): (Arc<Partitions>, Option<Arc<Tiering>>),
         unopened_dirs: Vec<PathBuf>,
     ) -> Arc<Storage> {
         Arc::new(Storage {
@@ -49,7 +52,8 @@ impl Storage {
                 std::thread::available_parallelism().map_or(1, usize::from),
             ),
             move_limits: MoveLimits::new(config.log_dirs.len()),
-            partitions: Arc::new(partitions),
+            partitions,
+            tiering,
             config,
             os,
             store,

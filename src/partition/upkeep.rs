@@ -9,6 +9,7 @@ use super::local::Partition;
 use super::storage::Storage;
 use super::{cleaner, retention, scrub};
 use crate::base::{Millis, millis, with_causes};
+use crate::config::TopicConfig;
 use crate::log::LogDir;
 
 /// Interval of looking for records that have waited for `flush.ms`.
@@ -132,7 +133,11 @@ fn retain(storage: &Storage) {
         partition.log().expire_producers(idle_since);
     }
     // The cleaners enforce the retention of compacted topics, more often.
-    retention::enforce(storage, |config| !(config.compact && storage.config.cleaner_enable));
+    // Each tiered replica has a task for it.
+    let has_other_task = |config: &TopicConfig| {
+        config.tiering.enable || config.compact && storage.config.cleaner_enable
+    };
+    retention::enforce(storage, |config| !has_other_task(config));
 }
 
 fn refill_reserves(storage: &Storage) {

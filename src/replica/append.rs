@@ -45,6 +45,9 @@ impl Replica {
         append: impl FnOnce(&mut Log, LeaderEpoch) -> Result<T, log::AppendError>,
     ) -> Result<T, AppendError> {
         let Role::Leader(leader) = &self.role else { return Err(AppendError::NotLeader) };
+        if self.awaits_bucket() {
+            return Err(AppendError::NotLeader);
+        }
         Ok(append(&mut self.log, leader.epoch())?)
     }
 

@@ -37,6 +37,7 @@ impl Replica {
     pub fn check_reader(&self, reader: Reader, known: i32) -> Result<(), ErrorCode> {
         check_epoch(self.leader_epoch(), known)?;
         match (&self.role, reader) {
+            _ if self.awaits_bucket() => Err(ErrorCode::NotLeaderOrFollower),
             // The leader may not know the replica yet. As in Kafka, the error makes it retry.
             (Role::Leader(leader), Reader::Follower(id)) if !leader.has_follower(id) => match known
             {

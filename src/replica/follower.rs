@@ -108,6 +108,11 @@ impl Replica {
             // A failure only keeps records for longer.
             let _ = self.log.delete_records(start, now);
         }
+        if self.log.is_tiered()
+            && let Some(start) = Offset::from_wire(data.log_start)
+        {
+            self.log.raise_bucket_start(start);
+        }
         Ok(Applied::Appended {
             batches: appended.appended_batches,
             flush_due: appended.flush_due,

@@ -104,6 +104,20 @@ impl Replica {
         }
     }
 
+    /// Whether this leader serves nothing before it has read its manifest: its log has never had a
+    /// record, but the bucket may have some, after a restore or the loss of a disk.
+    #[inline]
+    pub fn awaits_bucket(&self) -> bool {
+        let log = &self.log;
+        log.is_tiered()
+            && log.end() == Offset::ZERO
+            && self.leader().is_some_and(|leader| {
+                let is_new =
+                    leader.epoch() == LeaderEpoch::ZERO && log.config().tiering.source.is_none();
+                !is_new && log.bucket_opened_in() != Some(leader.epoch())
+            })
+    }
+
     fn partition_epoch(&self) -> i32 {
         match &self.role {
             Role::Leader(leader) => leader.partition_epoch(),

@@ -26,6 +26,7 @@ pub mod log;
 mod network;
 mod panics;
 pub mod raft;
+pub mod remote;
 pub mod replication;
 mod report;
 mod schedule;

@@ -1,7 +1,7 @@
 //! The simulations by name. A name and a seed identify a run.
 
 use super::report::{Report, observe};
-use super::{Trace, log, raft, replication};
+use super::{Trace, log, raft, remote, replication};
 
 /// The part of klog that a simulation runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -14,11 +14,13 @@ pub enum Subject {
     Log,
     /// The same log as a replica, which loses elections and truncates its end.
     LogReplica,
+    /// The replicas of a tiered partition with their bucket.
+    Remote,
 }
 
 impl Subject {
-    pub const ALL: [Subject; 4] =
-        [Subject::Raft, Subject::Replication, Subject::Log, Subject::LogReplica];
+    pub const ALL: [Subject; 5] =
+        [Subject::Raft, Subject::Replication, Subject::Log, Subject::LogReplica, Subject::Remote];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -26,6 +28,7 @@ impl Subject {
             Subject::Replication => "replication",
             Subject::Log => "log",
             Subject::LogReplica => "log-replica",
+            Subject::Remote => "remote",
         }
     }
 
@@ -40,6 +43,7 @@ impl Subject {
             ),
             Subject::Log => observe(log::World::new(seed).traced(trace)),
             Subject::LogReplica => observe(log::World::with_replicas(seed).traced(trace)),
+            Subject::Remote => remote::World::new(seed, None).traced(trace).run(),
         }
     }
 }

@@ -19,4 +19,5 @@ mod parity;
 mod security;
 mod storage;
 mod takeover;
+mod tiered;
 mod transactions;

@@ -28,11 +28,14 @@ pub mod process;
 pub mod process_stats;
 pub mod raw;
 pub mod records;
+#[cfg(feature = "ci")]
+pub mod seaweed;
 pub mod seed;
 pub mod server;
 pub mod shared_kafka;
 pub mod signal;
 pub mod specs;
+pub mod tiered;
 pub mod toolkit;
 pub mod undetectable;
 pub mod wait;

@@ -11,4 +11,5 @@ mod operators;
 mod quorum_failover;
 mod soak;
 mod soak_clients;
+mod tiered;
 mod toolkit;

@@ -9,3 +9,4 @@ mod manual;
 mod metrics;
 mod package;
 mod simulation;
+mod tiered;

@@ -54,6 +54,8 @@ enum Name {
     Log,
     /// The same log as a replica that wins and loses elections
     LogReplica,
+    /// A tiered partition whose bucket delays, fails and loses answers
+    Remote,
 }
 
 impl From<Name> for Subject {
@@ -63,6 +65,7 @@ impl From<Name> for Subject {
             Name::Replication => Subject::Replication,
             Name::Log => Subject::Log,
             Name::LogReplica => Subject::LogReplica,
+            Name::Remote => Subject::Remote,
         }
     }
 }

@@ -15,10 +15,10 @@ use crate::api::authorization::{
 };
 use crate::api::dispatch::Call;
 use crate::api::node::Node;
-use crate::api::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, SEE_NEW_CONFIGS};
+use crate::api::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
 use crate::auth::CLUSTER_NAME;
 use crate::base::{ErrorCode, TopicId};
-use crate::config::TopicConfig;
+use crate::config::{RESTORE_FROM, TopicConfig};
 use crate::meta::{
     Command, ConfigScope, Image, MAX_NEW_PARTITIONS, NewTopic, Refused, check_new_topic,
     topic_defaults,
@@ -157,7 +157,9 @@ fn topic_spec(
         };
         configs.insert(config.name.to_string(), value.to_string());
     }
+    let source = configs.remove_entry(RESTORE_FROM);
     check_new_topic(&ConfigScope::Topic(topic.name.to_string()), defaults, &configs)?;
+    configs.extend(source);
     Ok(NewTopic {
         name: topic.name.to_string(),
         partitions: match topic.num_partitions {
@@ -199,7 +201,7 @@ fn result(
         Some((_, replicas)) => (spec.assignments.len() as i32, replicas.len() as i16),
         None => (spec.partitions, spec.replication_factor),
     };
-    let overrides = spec.configs.iter().cloned().collect();
+    let overrides = spec.configs.iter().filter(|(key, _)| key != RESTORE_FROM).cloned().collect();
     let configs = topic_entries(&node.config, image, &overrides);
     let configs = configs.into_iter().map(|entry| CreatableTopicConfigs {
         name: entry.name,
@@ -230,12 +232,24 @@ impl Guarded for CreateTopicsRequest {
             });
             keep_first(&mut refused, |topic| topic.name.clone());
         }
+        let restores =
+            |topic: &CreatableTopic| topic.configs.iter().any(|it| it.name == RESTORE_FROM);
+        if self.topics.iter().any(restores)
+            && let Err(code) = access.check(RESTORE_TOPIC, CLUSTER_NAME)
+        {
+            refused.extend(
+                self.topics.extract_if(.., |it| restores(it)).map(|it| (it, code.to_wire())),
+            );
+        }
         let access = access.clone();
         let refusal = |(topic, error_code): (CreatableTopic, i16)| CreatableTopicResult {
             name: topic.name,
             error_code,
             error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
                 true => "Authorization failed.".into(),
+                false if error_code == RESTORE_TOPIC.error().to_wire() => {
+                    "a restore needs the right to alter the cluster".into()
+                }
                 false => "the request names this topic twice".into(),
             }),
             ..Default::default()

@@ -1,12 +1,13 @@
 //! DeleteRecords (key 21), v0 to v2. Moves the log start offset of partitions up (KIP-107); offset
 //! -1 means the high watermark. Topics with `cleanup.policy=compact` alone get error 44. The new
-//! offsets are on disk before the response.
+//! offsets are on disk before the response, and those of tiered topics in the bucket.
 //!
 //! The response waits until all replicas on running brokers have deleted the records, or for
 //! `timeout_ms`. The leader tells followers its log start with each fetch, and their next fetch
 //! confirms it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::time::Instant;
 
@@ -25,6 +26,8 @@ use crate::wire::delete_records::{
 };
 
 const HIGH_WATERMARK: i64 = -1;
+/// A client that does not wait for followers still waits for the bucket.
+const LEAST_REMOTE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A partition without the records below `before`. Its followers may still have them.
 struct Deleted {
@@ -33,10 +36,11 @@ struct Deleted {
 }
 
 pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> {
-    let Call { node, request, .. } = call;
+    let Call { node, mut request, .. } = call;
     let timeout = millis(request.timeout_ms);
     let deadline = Instant::now() + timeout;
     Reply::later(async move {
+        delete_in_bucket(&node, &mut request).await;
         let on_leader = node.clone();
         let deleted = tokio::task::spawn_blocking(move || delete_all(&on_leader, request)).await;
         let (mut response, deleted) = match deleted {
@@ -48,6 +52,34 @@ pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> 
         }
         response
     })
+}
+
+/// Commits the new starts of tiered partitions, and puts the high watermark in place of -1.
+/// [`delete`] refuses a partition for which this has failed.
+async fn delete_in_bucket(node: &Node, request: &mut DeleteRecordsRequest) {
+    let Some(tiering) = &node.tiering else { return };
+    let mut commits = Vec::new();
+    for topic in &mut request.topics {
+        let logs = node.partitions.topic(&topic.name);
+        for wanted in &mut topic.partitions {
+            let found = partition_lookup::find_led(
+                logs.as_ref(),
+                wanted.partition_index,
+                ErrorCode::None,
+                -1,
+            );
+            let Some(partition) = found.ok().filter(|it| it.log().is_tiered()) else { continue };
+            let end = partition.log().high_watermark();
+            if wanted.offset == HIGH_WATERMARK {
+                wanted.offset = end.get();
+            }
+            if let Some(before) = Offset::from_wire(wanted.offset).filter(|before| *before <= end) {
+                commits.push(async move { tiering.delete_records(&partition, before).await });
+            }
+        }
+    }
+    let timeout = millis(request.timeout_ms).max(LEAST_REMOTE_TIMEOUT);
+    let _ = tokio::time::timeout(timeout, futures_util::future::join_all(commits)).await;
 }
 
 /// Deletes the records on this broker. Also returns the partition of each result without an error.
@@ -152,7 +184,7 @@ fn low_watermark(node: &Node, partition: &Partition) -> Result<Option<Offset>, E
         return Err(ErrorCode::UnknownTopicOrPartition);
     }
     let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
-    Ok(leader.low_watermark(replica.log.start(), is_running))
+    Ok(leader.low_watermark(replica.log.first_offset(), is_running))
 }
 
 /// Returns the new log start, and the offset before which records were to be deleted.
@@ -173,6 +205,9 @@ fn delete(
         HIGH_WATERMARK => log.high_watermark(),
         given => Offset::from_wire(given).ok_or(ErrorCode::OffsetOutOfRange)?,
     };
+    if log.is_tiered() && before <= log.high_watermark() && log.bucket_start() < Some(before) {
+        return Err(ErrorCode::KafkaStorageError);
+    }
     let failed = |error: ReadError| {
         if error.code() == ErrorCode::KafkaStorageError {
             tracing::error!(partition = %partition.id, error = %with_causes(&error), "cannot delete records");
@@ -184,7 +219,7 @@ fn delete(
         // Makes room for the checkpoint that stores the new offset.
         log.delete_pending_files(Millis(i64::MAX)).map_err(|error| failed(error.into()))?;
     }
-    let start = log.start();
+    let start = log.first_offset();
     drop(log);
     // The next response to each follower has the new start.
     partition.wake();

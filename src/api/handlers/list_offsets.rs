@@ -1,19 +1,20 @@
 //! ListOffsets (key 2), v1 to v11. Offsets by timestamp, or by a special timestamp: -1 latest, -2
 //! earliest; v7: -3 largest timestamp; v8: -4 earliest on this disk; v9: -5 latest tiered; v11: -6
-//! earliest not yet tiered. klog has no tiered storage, so -5 and -6 find nothing. v4: leader
-//! epochs.
+//! earliest not yet tiered. In a tiered topic, -2 and searches include the bucket; if it fails, the
+//! partition gets KAFKA_STORAGE_ERROR. v4: leader epochs.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::common::partition_lookup;
 use crate::api::authorization::{Access, Checked, Guarded, repeated, take_refused};
 use crate::api::dispatch::Call;
 use crate::api::node::Node;
 use crate::api::table::LIST_OFFSETS;
-use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset};
+use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
 use crate::log::{Log, ReadError};
-use crate::partition::Partition;
+use crate::partition::{Partition, RemoteOffset};
 use crate::replica::Replica;
 use crate::server::Reply;
 use crate::wire::list_offsets::{
@@ -27,6 +28,9 @@ const LARGEST_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
+/// The wait for the bucket before v10, as in Kafka.
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// The replica id of consumers.
 const CONSUMER: i32 = -1;
 /// The replica id of tools that ask a follower.
@@ -76,6 +80,9 @@ fn known_from(timestamp: i64) -> Option<i16> {
 
 pub fn handle(call: Call<ListOffsetsRequest>) -> Reply<ListOffsetsResponse> {
     let Call { node, request, version, .. } = call;
+    if node.tiering.is_some() && remote_lookups(&node, &request).next().is_some() {
+        return Reply::later(look_up_in_both_tiers(node, version, request));
+    }
     let by_time = |partition: &ListOffsetsPartition| {
         partition.timestamp >= 0 || partition.timestamp == LARGEST_TIMESTAMP
     };
@@ -89,6 +96,70 @@ pub fn handle(call: Call<ListOffsetsRequest>) -> Reply<ListOffsetsResponse> {
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),
         }
     })
+}
+
+/// The lookups in tiered partitions that the local log cannot answer alone.
+fn remote_lookups<'a>(
+    node: &'a Node,
+    request: &'a ListOffsetsRequest,
+) -> impl Iterator<Item = (Arc<Partition>, i64)> + 'a {
+    request.topics.iter().flat_map(move |topic| {
+        let logs = node.partitions.topic(&topic.name);
+        let wanted =
+            topic.partitions.iter().filter(|it| !matches!(it.timestamp, LATEST | EARLIEST_LOCAL));
+        wanted.filter_map(move |it| {
+            let found =
+                partition_lookup::find(logs.as_ref(), it.partition_index, ErrorCode::None).ok();
+            Some((found.filter(|partition| partition.log().is_tiered())?, it.timestamp))
+        })
+    })
+}
+
+/// Asks the local logs, and then replaces the answers for which the bucket has a better one.
+async fn look_up_in_both_tiers(
+    node: Arc<Node>,
+    version: i16,
+    request: ListOffsetsRequest,
+) -> ListOffsetsResponse {
+    let timeout = if request.timeout_ms > 0 { millis(request.timeout_ms) } else { REMOTE_TIMEOUT };
+    let by_id = |(partition, timestamp): (Arc<Partition>, i64)| {
+        (partition.id.clone(), (partition, timestamp))
+    };
+    let wanted: HashMap<_, _> = remote_lookups(&node, &request).map(by_id).collect();
+    let local = node.clone();
+    let mut response =
+        match tokio::task::spawn_blocking(move || look_up(&local, version, request)).await {
+            Ok(response) => response,
+            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+        };
+    let mut lookups = Vec::new();
+    for topic in &mut response.topics {
+        for answer in topic.partitions.iter_mut().filter(|answer| answer.error_code == 0) {
+            let id = TopicPartition::from_wire(&topic.name, answer.partition_index);
+            let found = node.tiering.as_ref().zip(id.and_then(|id| wanted.get(&id)));
+            let Some((tiering, (partition, timestamp))) = found else { continue };
+            let spec = match *timestamp {
+                EARLIEST => RemoteOffset::Earliest,
+                LATEST_TIERED => RemoteOffset::LastUploaded,
+                EARLIEST_PENDING_UPLOAD => RemoteOffset::FirstPending,
+                LARGEST_TIMESTAMP => RemoteOffset::Largest(Millis(answer.timestamp)),
+                timestamp => RemoteOffset::At(Millis(timestamp)),
+            };
+            lookups.push(async move {
+                let found =
+                    match tokio::time::timeout(timeout, tiering.find_offset(partition, spec)).await
+                    {
+                        Ok(Ok(None)) => return,
+                        Ok(Ok(Some(it))) => Ok((it.offset.get(), it.timestamp.0, it.leader_epoch)),
+                        Ok(Err(_)) => Err(ErrorCode::KafkaStorageError),
+                        Err(_) => Err(ErrorCode::RequestTimedOut),
+                    };
+                *answer = respond(version, answer.partition_index, found);
+            });
+        }
+    }
+    futures_util::future::join_all(lookups).await;
+    response
 }
 
 fn look_up(node: &Node, version: i16, request: ListOffsetsRequest) -> ListOffsetsResponse {
@@ -129,6 +200,9 @@ fn look_up(node: &Node, version: i16, request: ListOffsetsRequest) -> ListOffset
             .and_then(|partition| {
                 if partition.is_deleted() {
                     return Err(ErrorCode::UnknownTopicOrPartition);
+                }
+                if node.tiering.is_some() && partition.replica().awaits_bucket() {
+                    return Err(ErrorCode::LeaderNotAvailable);
                 }
                 offset(&partition, wanted.timestamp, reader)
             });

@@ -138,10 +138,15 @@ impl LagLookup {
     ) -> (u64, Option<u64>) {
         let log = partition.log();
         let (start, end) = (log.start(), log.end());
+        let is_remote = log.first_offset() < start && committed < start.get();
         drop(log);
         let records = u64::try_from(end.get().saturating_sub(committed)).unwrap_or(0);
         if records == 0 {
             return (0, Some(0));
+        }
+        // A scrape sends no request to the bucket.
+        if is_remote {
+            return (records, None);
         }
         let from = Offset::from_wire(committed).unwrap_or_default().max(start);
         let key = (topic.id, partition.id.partition.get(), from);

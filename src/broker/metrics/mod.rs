@@ -12,6 +12,7 @@ mod groups;
 mod health;
 mod logs;
 mod process;
+mod remote;
 mod requests;
 mod row_limit;
 mod shares;
@@ -223,6 +224,7 @@ impl Collector for Scrape {
         logs::write(&mut writer, &node, &mut state.topics)?;
         cluster::write(&mut writer, &node)?;
         shares::write(&mut writer, &node)?;
+        remote::write(&mut writer, &node)?;
         clients::write(&mut writer, &node)?;
         groups::write(&mut writer, &node, &mut state.groups)
     }

@@ -153,6 +153,30 @@ impl Admin {
         Ok(done)
     }
 
+    /// The first offset on the leader's disk, and the last offset in remote storage (KIP-1005), for
+    /// partitions of tiered topics. Partitions that fail are left out.
+    ///
+    /// # Errors
+    /// If no broker answers.
+    pub async fn list_tier_offsets(
+        &self,
+        partitions: &[(TopicName, i32)],
+    ) -> Result<BTreeMap<(TopicName, i32), (Option<i64>, Option<i64>)>, ClientError> {
+        const EARLIEST_LOCAL: i64 = -4;
+        const LATEST_TIERED: i64 = -5;
+        let give_up_at = Instant::now() + self.client.config().api_timeout;
+        let ask = |timestamp| {
+            let wanted = partitions.iter().map(|key| (key.clone(), timestamp)).collect();
+            self.list_round(wanted, Isolation::ReadUncommitted, give_up_at)
+        };
+        let (local, mut tiered) = (ask(EARLIEST_LOCAL).await?, ask(LATEST_TIERED).await?);
+        let both = local.into_iter().filter_map(|(key, local)| {
+            let tiered = tiered.remove(&key)?.ok()?;
+            Some((key, (local.ok()?.offset, tiered.offset)))
+        });
+        Ok(both.collect())
+    }
+
     async fn list_round(
         &self,
         mut left: BTreeMap<(TopicName, i32), i64>,

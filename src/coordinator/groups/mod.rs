@@ -6,6 +6,7 @@
 //! holds the receiver of a channel; an effect of the group sends the reply. The group may decide on
 //! records that are not committed yet, but every answer that reveals them waits until they are.
 
+mod all_offsets;
 mod classic;
 mod consumer;
 mod copied;

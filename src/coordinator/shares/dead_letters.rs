@@ -117,11 +117,23 @@ impl SharePartition {
     /// The first records of a range that the log still has, and the offset up to which they reach.
     async fn originals(&self, first: i64, last: i64) -> Result<(Vec<Record>, i64), String> {
         let partition = self.leadership.partition.clone();
+        let from = partition.log().first_offset().max(Offset::new(first));
+        let tiering = self.context.states.storage.tiering.as_ref();
+        let remote = match tiering.filter(|_| partition.log().is_remote(from)) {
+            Some(tiering) => {
+                tiering.read(&partition, from, READ_BYTES).await.map_err(|it| it.to_string())?
+            }
+            None => None,
+        };
         let read = move || {
-            let from = partition.log().start().max(Offset::new(first));
-            let found = partition.read(|log| read::find(log, from, READ_BYTES, false));
-            let batches =
-                found.map_err(|error| with_causes(&error))?.read().map_err(|it| it.name())?;
+            let batches = match remote {
+                Some(found) => read::Batches::of_bucket(found, false),
+                None => {
+                    let found = partition.read(|log| read::find(log, from, READ_BYTES, false));
+                    found.map_err(|error| with_causes(&error))?.read()
+                }
+            };
+            let batches = batches.map_err(|it| it.name())?;
             let mut all = Vec::new();
             for batch in split_batches(batches.bytes).flatten() {
                 // A record that cannot be decoded may be the reason for its rejection.

@@ -19,7 +19,7 @@ use crate::config::{ShareGroupConfig, ShareReset};
 use crate::coordinator::leadership::Leadership;
 use crate::log::Read;
 use crate::os::steady_ms;
-use crate::partition::{ParkedFetches, Waiter, WakeOn};
+use crate::partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};
 use crate::share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey};
 
 /// The longest wait of an acknowledgement for its write, as in Kafka.
@@ -116,16 +116,25 @@ impl SharePartition {
     async fn first_offset(&self, config: &ShareGroupConfig) -> Result<i64, ErrorCode> {
         let (storage, partition) =
             (&self.context.states.storage, self.leadership.partition.clone());
+        if partition.replica().awaits_bucket() {
+            return Err(ErrorCode::NotLeaderOrFollower);
+        }
         let end = read::bound(&partition.log(), config.read_committed).get();
         let since = match config.reset {
-            ShareReset::Earliest => return Ok(partition.log().start().get()),
+            ShareReset::Earliest => return Ok(partition.log().first_offset().get()),
             ShareReset::Latest => return Ok(end),
             ShareReset::Ago(ms) => Millis(storage.now().0.saturating_sub(ms).max(0)),
         };
         let find = move || partition.read(|log| log.offset_for_timestamp(since));
         let found =
             tokio::task::spawn_blocking(find).await.map_err(|_| ErrorCode::UnknownServerError)?;
-        Ok(found.map_err(|error| error.code())?.map_or(end, |it| it.offset.get().min(end)))
+        let (mut found, partition) =
+            (found.map_err(|error| error.code())?, &self.leadership.partition);
+        if let Some(tiering) = storage.tiering.as_ref().filter(|_| partition.log().is_tiered()) {
+            let remote = tiering.find_offset(partition, RemoteOffset::At(since)).await;
+            found = remote.map_err(|_| ErrorCode::NotLeaderOrFollower)?.or(found);
+        }
+        Ok(found.map_or(end, |it| it.offset.get().min(end)))
     }
 
     /// Ends the share partition. Clients get only errors after which they fetch again.
@@ -281,8 +290,8 @@ impl SharePartition {
                 let bytes =
                     state.record_bytes.saturating_mul(demand.records as usize).min(max_bytes);
                 // The lock keeps other members from reading the same batches.
-                if let Some(found) = self.find_cached(from, bytes, read_committed) {
-                    match self.acquire(&mut state, demand, (from, &found.read()?), is_open) {
+                if let Some(batches) = self.read_cached(from, bytes, read_committed)? {
+                    match self.acquire(&mut state, demand, (from, &batches), is_open) {
                         Some(fetched) => return Ok(fetched),
                         None => (from, 0, read_committed),
                     }
@@ -316,7 +325,7 @@ impl SharePartition {
     fn next_offset(self: &Arc<Self>, state: &mut State) -> Option<Offset> {
         let (start, bound) = {
             let log = self.leadership.partition.log();
-            (log.start(), read::bound(&log, state.config.read_committed))
+            (log.first_offset(), read::bound(&log, state.config.read_committed))
         };
         let delivery = state.delivery.as_mut()?;
         if delivery.start() < start.get() {
@@ -328,6 +337,23 @@ impl SharePartition {
     }
 
     /// `None` if reading may have to wait for the disk.
+    fn read_cached(
+        &self,
+        from: Offset,
+        bytes: usize,
+        read_committed: bool,
+    ) -> Result<Option<Batches>, ErrorCode> {
+        let (partition, storage) = (&self.leadership.partition, &self.context.states.storage);
+        let Some(tiering) = storage.tiering.as_ref().filter(|_| partition.log().is_remote(from))
+        else {
+            return self.find_cached(from, bytes, read_committed).map(Found::read).transpose();
+        };
+        // Without batches the fetch is parked until they are loaded.
+        let found = tiering.try_read(partition, from, (bytes, true))?.unwrap_or_default();
+        tiering.served(found.records.len());
+        Batches::of_bucket(found, read_committed).map(Some)
+    }
+
     fn find_cached(&self, from: Offset, bytes: usize, read_committed: bool) -> Option<Found> {
         let log = self.leadership.partition.log();
         if log.prefetch(from, bytes).is_some() {

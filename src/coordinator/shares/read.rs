@@ -7,6 +7,7 @@ use crate::coordinator::leadership::Leadership;
 use crate::log::{AbortedTxn, Log, LogSlice, Read, ReadError};
 use crate::partition::{Slot, Storage};
 use crate::record::{BatchHeader, split_batches};
+use crate::remote::RemoteBatches;
 use crate::share::{Acquired, LogBatch};
 
 /// A partition that this broker leads.
@@ -61,6 +62,17 @@ impl Found {
             [only] => only.clone(),
             parts => BytesMut::from_iter(parts.iter().flatten()).freeze(),
         };
+        Batches::split(bytes, &aborted)
+    }
+}
+
+impl Batches {
+    /// Batches from the bucket.
+    pub fn of_bucket(found: RemoteBatches, read_committed: bool) -> Result<Batches, ErrorCode> {
+        Batches::split(found.records, if read_committed { &found.aborted } else { &[] })
+    }
+
+    fn split(bytes: Bytes, aborted: &[AbortedTxn]) -> Result<Batches, ErrorCode> {
         let is_aborted = |header: &BatchHeader| {
             let mut own = aborted.iter().filter(|it| it.producer_id == header.producer_id);
             header.is_transactional()
@@ -80,9 +92,7 @@ impl Found {
         }
         Ok(Batches { bytes, all, ends })
     }
-}
 
-impl Batches {
     /// The batches from the first acquired record to the last one.
     pub fn with(&self, acquired: &[Acquired]) -> Bytes {
         let Some((first, last)) = acquired.first().zip(acquired.last()) else {

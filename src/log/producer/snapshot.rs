@@ -34,7 +34,7 @@ pub fn write_unsynced(
     written.map(drop).map_err(StorageError::at("write", path))
 }
 
-fn bytes_of(producers: &ProducerStates) -> Vec<u8> {
+pub fn bytes_of(producers: &ProducerStates) -> Vec<u8> {
     let mut body = Vec::new();
     let mut count = 0i32;
     for (id, producer) in producers.iter() {

@@ -124,6 +124,7 @@ impl Log {
             has_undone_write: false,
             truncations: TruncationCount::default(),
             checkpoints: None,
+            bucket: Default::default(),
             appended_bytes: 0,
             metrics: Arc::default(),
         };

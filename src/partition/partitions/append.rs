@@ -142,7 +142,7 @@ impl Partitions {
         let (log, epoch) = (&replica.log, replica.leader_epoch());
         let offline = log.is_offline();
         let due = log.unflushed() >= log.config().flush_messages;
-        let (log_start, high_watermark) = (log.start(), log.high_watermark());
+        let (log_start, high_watermark) = (log.first_offset(), log.high_watermark());
         drop(replica);
         let placed = placed.inspect_err(|error| {
             if let AppendError::Log(log::AppendError::Storage(storage)) = error {

@@ -10,7 +10,7 @@ use super::{Partitions, Slot, TopicLogs, recovery_totals};
 use crate::base::{
     LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
 };
-use crate::config::{DEAD_LETTERS_ENABLED, TopicConfig};
+use crate::config::{DEAD_LETTERS_ENABLED, REMOTE_STORAGE_ENABLE, TopicConfig};
 use crate::log::{OpenError, RecoveryReport};
 use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
@@ -242,20 +242,21 @@ impl Partitions {
         before: &Image,
         now: i64,
     ) -> PartialTopic<'a> {
-        let config = Arc::new(self.config_of(&overrides(topic, image)));
+        let mut config = self.config_of(&overrides(topic, image));
+        let refusal = self.settle_tiering(topic, image, &mut config);
+        let config = Arc::new(config);
         let known = self.topic_by_id(topic.id);
         let known = known.as_ref().map_or(&[][..], |known| &known.slots);
-        let is_tiered = self.is_tiered(topic, image);
         let slot = |at: usize| {
             let is_here = topic.partitions.get(at).is_none_or(|record| self.is_replica(record));
             match known.get(at) {
-                Some(Slot::Offline(_)) if is_tiered && is_here => known.get(at).cloned(),
-                before if is_tiered && is_here => {
+                Some(Slot::Offline(_)) if refusal.is_some() && is_here => known.get(at).cloned(),
+                before if refusal.is_some() && is_here => {
                     if let Some(Slot::Online(partition)) = before {
                         self.retire(partition, now);
                         partition.wake();
                     }
-                    Some(self.refuse_tiered(topic, at))
+                    refusal.map(|why| self.refuse_tiered(topic, at, why))
                 }
                 Some(Slot::Remote) if is_here => None,
                 Some(Slot::Online(partition)) if !is_here => {
@@ -387,7 +388,10 @@ fn log_unused_configs(topics: &[&Arc<Topic>], image: &Image) {
     for topic in topics {
         for (key, value) in overrides(topic, image) {
             let is_taken = matches!(TopicConfig::default().take(&key, &value), Some(Ok(())));
-            if !is_taken && key != DEAD_LETTERS_ENABLED {
+            let is_of_kafka = key == REMOTE_STORAGE_ENABLE
+                && value.trim().eq_ignore_ascii_case("true")
+                && image.tiered(topic.id).is_none();
+            if !is_taken && key != DEAD_LETTERS_ENABLED || is_of_kafka {
                 unused.insert(format!("{key}={value}"));
             }
         }

@@ -113,6 +113,7 @@ pub struct Partitions {
     pub replication: Replication,
     /// `None` for a single node, whose records are committed at once.
     high_watermarks: Option<HighWatermarks>,
+    has_bucket: bool,
     damaged_segments: Option<DamagedSegments>,
 }
 
@@ -166,6 +167,7 @@ impl Partitions {
             dirty: Mutex::default(),
             replication,
             high_watermarks,
+            has_bucket: false,
             damaged_segments: None,
         })
     }
@@ -173,6 +175,11 @@ impl Partitions {
     /// The partitions, with a task that repairs damaged segments.
     pub fn repaired_by(self, damaged_segments: DamagedSegments) -> Partitions {
         Partitions { damaged_segments: Some(damaged_segments), ..self }
+    }
+
+    /// The partitions of a node with or without `klog.remote.url`.
+    pub fn with_bucket(self, has_bucket: bool) -> Partitions {
+        Partitions { has_bucket, ..self }
     }
 
     pub fn dirs(&self) -> &[Arc<LogDir>] {

@@ -1,24 +1,41 @@
-//! Refuses the replicas of topics whose old segments Apache Kafka keeps in remote storage. As their
-//! leader, klog would hide these records; as a follower, it could not begin behind them.
+//! Decides how this broker treats a topic with `remote.storage.enable=true`.
+//!
+//! It refuses the replicas whose old segments it cannot read: those in Apache Kafka's remote storage,
+//! and klog's own if it has no bucket. As their leader, it would hide these records; as a follower, it
+//! could not begin behind them.
 
 use super::{Partitions, Slot};
-use crate::meta::{ConfigResource, Image, Topic};
+use crate::config::TopicConfig;
+use crate::meta::{Image, Topic};
 
 impl Partitions {
-    /// Whether a topic is tiered, and this node has other brokers beside it.
-    pub(super) fn is_tiered(&self, topic: &Topic, image: &Image) -> bool {
-        let configs = image.configs(&ConfigResource::topic(topic.name.as_str()));
-        let value = configs.and_then(|configs| configs.get("remote.storage.enable"));
-        self.high_watermarks.is_some()
-            && value.is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+    /// Leaves tiered storage on only if it is klog's. Returns why this broker cannot host the topic.
+    pub(super) fn settle_tiering(
+        &self,
+        topic: &Topic,
+        image: &Image,
+        config: &mut TopicConfig,
+    ) -> Option<&'static str> {
+        if !config.tiering.enable {
+            return None;
+        }
+        let Some(entry) = image.tiered(topic.id) else {
+            config.tiering.enable = false;
+            let has_peers = self.high_watermarks.is_some();
+            return has_peers.then_some("klog cannot read Apache Kafka's remote storage");
+        };
+        // The brokers' default may have changed.
+        config.compact = false;
+        config.tiering.source = entry.source().map(str::to_owned);
+        (!self.has_bucket).then_some("this node needs klog.remote.url to read its bucket")
     }
 
     /// Lets another replica lead. The files of this one stay.
-    pub(super) fn refuse_tiered(&self, topic: &Topic, at: usize) -> Slot {
+    pub(super) fn refuse_tiered(&self, topic: &Topic, at: usize, why: &str) -> Slot {
         self.give_up(topic, at);
         let (name, own) = (&topic.name, self.replication.broker);
         tracing::error!(
-            "the replica of {name}-{at} is offline: the topic has remote.storage.enable=true, and klog cannot read Apache Kafka's remote storage. `klog cluster move {name}:{at} --to BROKERS`, without broker {own}, moves it"
+            "the replica of {name}-{at} is offline: the topic has remote.storage.enable=true, and {why}. `klog cluster move {name}:{at} --to BROKERS`, without broker {own}, moves it"
         );
         Slot::Offline(None)
     }

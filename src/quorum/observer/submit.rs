@@ -38,6 +38,7 @@ pub async fn submit(
         }
         Command::DeleteTopics { .. }
         | Command::Trash(_)
+        | Command::ForgetTiered(_)
         | Command::CreatePartitions { .. }
         | Command::AlterConfigs { .. }
         | Command::UpdateFeatures { .. }

@@ -247,7 +247,6 @@ fn topic_keys_have_the_defaults_and_ranges_of_kafka() {
     const ON_PURPOSE: &[(&str, &str, &str)] = &[
         ("flush.ms", "default", "a power loss takes 1 s of records at most"),
         ("segment.bytes", "1048575", "klog's segments may be smaller"),
-        ("remote.storage.enable", "true", "klog has no tiered storage"),
     ];
     let config = TopicConfig::default();
     let kept = |name: &str| unused_topic_key(name)?.default.map(str::to_owned);

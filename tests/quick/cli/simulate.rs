@@ -17,7 +17,7 @@ fn seed_repeats_every_event_of_a_run() {
     assert!(one.status.success(), "{}", String::from_utf8_lossy(&one.stdout));
     assert_eq!(one.stdout, two.stdout);
     let traces = [&one, &two].map(|run| String::from_utf8_lossy(&run.stderr).into_owned());
-    for name in ["raft", "replication", "log", "log-replica"] {
+    for name in ["raft", "replication", "log", "log-replica", "remote"] {
         assert!(traces[0].contains(&format!("{name}, seed 6:\n")), "{name}");
     }
     assert!(traces[0].lines().count() > 5000, "{} events", traces[0].lines().count());

@@ -9,6 +9,7 @@ mod compaction;
 mod damage;
 mod forensics;
 mod raft;
+mod remote;
 mod replication;
 
 use klog::simulation::{Counts, Subject, Trace};

@@ -1,12 +1,15 @@
 //! The options of `klog dump-segment`.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::ValueEnum;
 use klog::base::TopicName;
 use klog::forensics::{PartitionDir, ReadAheadOptions};
+use klog::os::{Disk, Os};
 use regex::bytes::Regex;
 
+use crate::bucket::BucketArgs;
 use crate::exit::usage;
 use crate::output::ListFormat;
 use crate::values::{self, Span, TimeSpec};
@@ -28,10 +31,13 @@ Examples:
   klog dump-segment --records --format json dead-disk/orders-0/ | klog produce orders --input json"
 )]
 pub struct Args {
-    /// Data directories, partition folders or single files
+    /// Data directories, partition folders, single files, or s3://BUCKET/PREFIX
     ///
     /// Accepts every file in a Kafka data directory: .log, .index, .timeindex, .txnindex,
     /// .snapshot, checkpoints and others. The folder TOPIC-N is partition N of a topic.
+    ///
+    /// s3://… and file:///… name the bucket of tiered storage, or the folder of a cluster, a topic
+    /// or a partition in it.
     #[arg(required = true, value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
@@ -52,6 +58,11 @@ pub struct Args {
     #[arg(long, value_enum, value_name = "FORMAT")]
     pub format: Option<ListFormat>,
 
+    #[command(flatten)]
+    pub bucket: BucketArgs,
+    /// Takes the place of the machine's disk.
+    #[arg(skip)]
+    pub bucket_disk: Option<Arc<dyn Disk>>,
     #[command(flatten)]
     pub mode: Mode,
 
@@ -154,11 +165,11 @@ pub struct Filters {
     #[arg(short = 'n', long = "max", value_name = "N")]
     pub most: Option<u64>,
 
-    /// Only this topic, in a data directory
+    /// Only this topic, in a data directory or a bucket
     #[arg(long, value_name = "TOPIC", value_parser = values::topic)]
     pub topic: Option<TopicName>,
 
-    /// Only these partitions, in a data directory
+    /// Only these partitions, in a data directory or a bucket
     #[arg(short, long, value_name = "N[,…]", value_delimiter = ',', value_parser = clap::value_parser!(i32).range(0..))]
     pub partition: Vec<i32>,
 }
@@ -200,6 +211,12 @@ pub enum Isolation {
 }
 
 impl Args {
+    /// The machine on which the paths are.
+    pub fn os(&self) -> Os {
+        let real = Os::real();
+        Os { disk: self.bucket_disk.clone().unwrap_or(real.disk), ..real }
+    }
+
     pub fn list_format(&self) -> ListFormat {
         self.format.unwrap_or(ListFormat::Table)
     }

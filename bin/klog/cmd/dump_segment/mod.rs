@@ -2,6 +2,7 @@
 
 mod args;
 mod batches;
+mod bucket;
 mod damage;
 mod file_listing;
 mod filter;
@@ -36,7 +37,9 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 fn dump(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let mode = &args.mode;
-    if mode.verify {
+    if let Some(urls) = bucket::urls(args)? {
+        bucket::run(args, log, &urls)
+    } else if mode.verify {
         verify::run(args, log)
     } else if mode.repair {
         repair::run(args, log)

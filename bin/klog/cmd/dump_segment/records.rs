@@ -23,7 +23,7 @@ use crate::output::Progress;
 use crate::record::RecordView;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
-    let os = Os::real();
+    let os = args.os();
     let sources = sources::log_sources(&*os.disk, &args.paths, &args.filters)?;
     let mut reading = RecordDump {
         args,

@@ -1,9 +1,10 @@
 //! `klog topics describe`
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klog::base::TopicName;
-use klog::client::{Admin, PartitionDescription, TopicDescription};
+use klog::client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
+use klog::config::REMOTE_STORAGE_ENABLE;
 use serde::Serialize;
 
 use super::{known_id, none_seen, own_configs};
@@ -16,7 +17,8 @@ use crate::values;
 /// Show the configs and partitions of topics
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "A table begins with the configs that the topics set themselves.
-JSON and plain output only have partitions; `klog topics configs` has the configs.
+JSON and plain output only have partitions; `klog topics configs` has the configs. For tiered topics, a second table shows the
+offsets in the bucket and those on the leader's disk; JSON has them as local_start and remote_end.
 
 Examples:
   klog topics describe events
@@ -45,6 +47,46 @@ struct DescribedPartition {
     earliest: Option<i64>,
     latest: Option<i64>,
     size_bytes: Option<i64>,
+    local_start: Option<i64>,
+    /// The offset after the last uploaded one.
+    remote_end: Option<i64>,
+}
+
+/// The offsets in each tier of a partition.
+#[derive(Serialize)]
+struct Tiers {
+    topic: String,
+    partition: i32,
+    remote: String,
+    local: String,
+}
+
+impl Row for Tiers {
+    const HEADER: &'static [&'static str] = &["topic", "partition", "remote", "local"];
+    const NUMBERS: &'static [&'static str] = &["partition"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.topic.clone(),
+            self.partition.to_string(),
+            self.remote.clone(),
+            self.local.clone(),
+        ]
+    }
+}
+
+impl DescribedPartition {
+    fn tiers(&self) -> Option<Tiers> {
+        let range = |from: Option<i64>, to: Option<i64>| {
+            or_dash(&from.zip(to).map(|(from, to)| format!("{from}..{to}")))
+        };
+        Some(Tiers {
+            topic: self.topic.clone(),
+            partition: self.partition,
+            remote: range(self.earliest, self.remote_end),
+            local: range(Some(self.local_start?), self.latest),
+        })
+    }
 }
 
 impl Row for DescribedPartition {
@@ -103,15 +145,24 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     };
     let mut topics = cluster::describe(&admin, &names).await?;
     topics.sort_by(|a, b| a.name.cmp(&b.name));
-    let contents = Contents::find(&admin, &topics).await?;
+    // A user without the right to see configs still sees the partitions.
+    let configs = match names.is_empty() {
+        true => Vec::new(),
+        false => own_configs(&admin, &Vec::from_iter(topics.iter().map(|it| it.name.clone())))
+            .await
+            .unwrap_or_default(),
+    };
+    let contents = Contents::find(&admin, &topics, &configs).await?;
     if args.common.format == ListFormat::Table && !args.under_replicated {
-        print_configs(&admin, &topics).await?;
+        print_configs(configs)?;
     }
-    let mut rows = Rows::new(args.common.format);
+    let (mut rows, mut tiers) = (Rows::new(args.common.format), Vec::new());
     for topic in &topics {
         for partition in &topic.partitions {
             if !args.under_replicated || partition.isr.len() < partition.replicas.len() {
-                rows.push(contents.row(topic, partition))?;
+                let row = contents.row(topic, partition);
+                tiers.extend(row.tiers());
+                rows.push(row)?;
             }
         }
     }
@@ -119,22 +170,22 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         true => none_seen(&admin).await?,
         false => "all partitions have all their replicas in sync",
     };
-    rows.finish_or(|| none.to_owned())
+    rows.finish_or(|| none.to_owned())?;
+    if args.common.format != ListFormat::Table || tiers.is_empty() {
+        return Ok(());
+    }
+    let mut rows = Rows::new(ListFormat::Table);
+    rows.title("\ntiered storage")?;
+    tiers.into_iter().try_for_each(|row| rows.push(row))?;
+    rows.finish()
 }
 
 /// `orders: retention.ms=86400000`, for topics with configs of their own.
-async fn print_configs(admin: &Admin, topics: &[TopicDescription]) -> anyhow::Result<()> {
-    if topics.is_empty() {
-        return Ok(());
-    }
-    let names: Vec<TopicName> = topics.iter().map(|topic| topic.name.clone()).collect();
-    // A user without the right to see configs still sees the partitions.
-    let Ok(configs) = own_configs(admin, &names).await else { return Ok(()) };
+fn print_configs(configs: Vec<(TopicName, Vec<ConfigEntry>)>) -> anyhow::Result<()> {
     let mut out = Stdout::new();
     for (name, configs) in configs.into_iter().filter(|(_, configs)| !configs.is_empty()) {
-        let text = |config: klog::client::ConfigEntry| {
-            format!("{}={}", config.name, config.value.unwrap_or_default())
-        };
+        let text =
+            |config: ConfigEntry| format!("{}={}", config.name, config.value.unwrap_or_default());
         let mut line = vec![format!("{name}:")];
         line.extend(configs.into_iter().map(text));
         out.buffer().extend_from_slice(items(&line).as_bytes());
@@ -147,10 +198,16 @@ struct Contents {
     earliest: Offsets,
     latest: Offsets,
     sizes: BTreeMap<Partition, i64>,
+    /// The local start and the last uploaded offset of tiered partitions.
+    tiers: BTreeMap<Partition, (Option<i64>, Option<i64>)>,
 }
 
 impl Contents {
-    async fn find(admin: &Admin, topics: &[TopicDescription]) -> anyhow::Result<Contents> {
+    async fn find(
+        admin: &Admin,
+        topics: &[TopicDescription],
+        configs: &[(TopicName, Vec<ConfigEntry>)],
+    ) -> anyhow::Result<Contents> {
         // A request for a partition without a leader, or on a failed disk, would fail or wait.
         let online: Vec<Partition> = topics
             .iter()
@@ -159,7 +216,20 @@ impl Contents {
             .map(|(name, p)| (name, p.partition))
             .collect();
         let (earliest, latest) = cluster::readable_ends(admin, &online).await?;
-        Ok(Contents { earliest, latest, sizes: sizes(admin).await? })
+        let enables = |it: &ConfigEntry| {
+            it.name == REMOTE_STORAGE_ENABLE
+                && it.value.as_ref().is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+        };
+        let tiered = configs.iter().filter(|(_, configs)| configs.iter().any(enables));
+        let tiered = BTreeSet::from_iter(tiered.map(|(name, _)| name));
+        let tiered =
+            Vec::from_iter(latest.keys().filter(|(name, _)| tiered.contains(name)).cloned());
+        // Kafka knows these offsets from 3.9 on.
+        let tiers = match tiered.is_empty() {
+            true => BTreeMap::new(),
+            false => admin.list_tier_offsets(&tiered).await.unwrap_or_default(),
+        };
+        Ok(Contents { earliest, latest, sizes: sizes(admin).await?, tiers })
     }
 
     fn row(
@@ -181,6 +251,11 @@ impl Contents {
             earliest: offset(&self.earliest),
             latest: offset(&self.latest),
             size_bytes: self.sizes.get(&key).copied(),
+            local_start: self.tiers.get(&key).and_then(|(start, _)| *start),
+            remote_end: self
+                .tiers
+                .get(&key)
+                .and_then(|(_, last)| last.map(|last| last.saturating_add(1))),
         }
     }
 }

@@ -9,6 +9,7 @@ mod delete;
 mod describe;
 mod list;
 mod offsets;
+mod restore;
 mod trim;
 mod undelete;
 
@@ -46,6 +47,7 @@ enum Command {
     Trim(trim::Args),
     Delete(delete::Args),
     Undelete(undelete::Args),
+    Restore(restore::Args),
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
@@ -64,6 +66,7 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Trim(args) => trim::run(args).await,
         Command::Delete(args) => delete::run(args).await,
         Command::Undelete(args) => undelete::run(args).await,
+        Command::Restore(args) => restore::run(args).await,
     }
 }
 

@@ -40,7 +40,14 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let partitions = partitions_of(&admin, &args.name, &args.partition).await?;
     check_policy(&admin, &args.name).await?;
     let at = |at| cluster::offsets(&admin, &partitions, at, Isolation::ReadUncommitted);
-    let earliest = at(OffsetSpec::Earliest).await?;
+    let earliest = match at(OffsetSpec::Earliest).await {
+        // A tiered partition does not know its start once its manifest is lost.
+        Err(error) if matches!(args.before, TrimPosition::Offset(_)) => {
+            tracing::warn!("{error:#}");
+            Offsets::new()
+        }
+        earliest => earliest?,
+    };
     let latest = at(OffsetSpec::Latest).await?;
     let at_time = match args.before {
         TrimPosition::Time(when) => at(OffsetSpec::At(when.at(values::now()))).await?,

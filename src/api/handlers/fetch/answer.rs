@@ -67,7 +67,9 @@ pub fn answer(
             }
             _ => {}
         }
-        if has_records {
+        if has_records && slice.slices.is_empty() {
+            node.tiering.iter().for_each(|tiering| tiering.served(slice.bytes));
+        } else if has_records {
             data.records = Some(Records::Slot { index: slots.len(), len: slice.bytes });
             slots.push(slice.slices.into_vec());
         }

@@ -8,6 +8,7 @@
 //! - v11: consumers may read from a replica in their rack (KIP-392)
 //! - v12: flexible
 //! - v13: topic ids
+//! - v14: a follower gets OFFSET_MOVED_TO_TIERED_STORAGE below the local log of a tiered topic (KIP-405)
 //! - v16: a client with an old leader epoch gets the leader and its address (KIP-951)
 
 mod access;

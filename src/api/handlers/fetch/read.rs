@@ -10,6 +10,7 @@ use crate::api::node::Node;
 use crate::base::{ErrorCode, LeaderEpoch, Offset};
 use crate::log::{AbortedTxn, LogSlice, Read};
 use crate::partition::{FetchPosition, Partition, PartitionKey};
+use crate::remote::RemoteBatches;
 use crate::replica::{Reader, Replica, ReplicaFetch};
 use crate::wire::Records;
 use crate::wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
@@ -20,6 +21,7 @@ const FOLLOWERS_SERVE_FROM: i16 = 11;
 /// The data of one partition.
 pub struct PartitionRead {
     pub data: PartitionData,
+    /// Without ranges of files if the records come from the bucket, and are in `data`.
     pub slice: LogSlice,
     /// Whether the bytes count for `leader.replication.throttled.rate`.
     pub is_throttled: bool,
@@ -91,12 +93,22 @@ pub fn read(
         partition_index: index,
         high_watermark: high_watermark.get(),
         last_stable_offset: stable.get(),
-        log_start_offset: log.start().get(),
+        log_start_offset: log.first_offset().get(),
         aborted_transactions: None,
         records: Some(Records::Bytes(Default::default())),
         ..Default::default()
     };
     let from = Offset::from_wire(position.offset).ok_or(ErrorCode::OffsetOutOfRange)?;
+    if from < log.start() && log.is_tiered() {
+        if is_follower {
+            return Err(ErrorCode::OffsetMovedToTieredStorage.into());
+        }
+        if log.is_remote(from) {
+            drop(replica);
+            let max_bytes = usize::try_from(position.max_bytes).unwrap_or(0).min(left);
+            return read_remote(node, partition, (data, from), options, (max_bytes, is_empty));
+        }
+    }
     if options.version >= 12
         && let Some(last) = LeaderEpoch::from_wire(position.last_epoch)
         && let Some((epoch, end)) = replica.divergence(last, from)?
@@ -152,11 +164,6 @@ pub fn read(
                 && from >= bound
                 && options.follower.is_none_or(|follower| has_everything(&replica, follower.id));
             drop(replica);
-            let transaction = |aborted: AbortedTxn| AbortedTransaction {
-                producer_id: aborted.producer_id,
-                first_offset: aborted.first_offset,
-                ..Default::default()
-            };
             data.aborted_transactions =
                 aborted.map(|aborted| aborted.into_iter().map(transaction).collect());
             Ok(PartitionRead { data, slice, is_throttled, is_settled })
@@ -171,6 +178,31 @@ pub fn read(
             Err(error.code().into())
         }
     }
+}
+
+fn transaction(aborted: AbortedTxn) -> AbortedTransaction {
+    let AbortedTxn { producer_id, first_offset, .. } = aborted;
+    AbortedTransaction { producer_id, first_offset, ..Default::default() }
+}
+
+/// Takes records from the cache of the bucket. Until they are loaded, the partition has none.
+#[cold]
+fn read_remote(
+    node: &Node,
+    partition: &Arc<Partition>,
+    (mut data, from): (PartitionData, Offset),
+    options: &FetchOptions,
+    limits: (usize, bool),
+) -> Result<PartitionRead, NotRead> {
+    let tiering = node.tiering.as_ref().ok_or(ErrorCode::KafkaStorageError)?;
+    let RemoteBatches { records, aborted } =
+        tiering.try_read(partition, from, limits)?.unwrap_or_default();
+    let mut slice = LogSlice::default();
+    slice.bytes = records.len();
+    data.records = Some(Records::Bytes(records));
+    data.aborted_transactions =
+        options.read_committed.then(|| aborted.into_iter().map(transaction).collect());
+    Ok(PartitionRead { slice, ..PartitionRead::empty(data) })
 }
 
 /// Whether a follower at the end of the log is in sync, and all records are committed.

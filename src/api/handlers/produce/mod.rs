@@ -219,7 +219,7 @@ impl Work {
                         && let Ok(partition) =
                             partition_lookup::find(logs, entry.index, error.code())
                     {
-                        response.log_start_offset = partition.log().start().get();
+                        response.log_start_offset = partition.log().first_offset().get();
                     }
                     Outcome { response, wait: None }
                 }

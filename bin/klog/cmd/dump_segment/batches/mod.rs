@@ -19,7 +19,7 @@ use crate::logging::{LogArgs, wants_progress};
 use crate::output::{ListFormat, Progress, Row as _, Rows};
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
-    let os = Os::real();
+    let os = args.os();
     let sources = sources::log_sources(&*os.disk, &args.paths, &args.filters)?;
     let mut shown = BatchDump::new(args);
     for source in &sources {

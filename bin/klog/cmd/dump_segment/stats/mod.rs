@@ -22,7 +22,7 @@ use crate::logging::{LogArgs, wants_progress};
 use crate::output::{ListFormat, Progress, Rows};
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
-    let os = Os::real();
+    let os = args.os();
     let disk = &*os.disk;
     let sources = sources::log_sources(disk, &args.paths, &args.filters)?;
     let (from, to) = Filter::new(args).offsets();

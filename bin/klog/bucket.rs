@@ -1,0 +1,38 @@
+//! Opens the bucket of tiered storage for a command.
+
+use klog::config::{BucketUrl, RemoteConfig};
+use klog::remote::RemoteFolder;
+use klog::remote::catalog::Catalog;
+
+use crate::exit::{advise, usage};
+use crate::values;
+
+/// The settings of a bucket.
+#[derive(clap::Args, Clone, Debug)]
+pub struct BucketArgs {
+    /// A setting for s3://, such as klog.remote.endpoint=URL; may be given more than once
+    ///
+    /// The keys are the broker's: klog.remote.endpoint, .region, .access.key.id,
+    /// .secret.access.key and .machine.role. The defaults come from AWS_ENDPOINT_URL, AWS_REGION,
+    /// AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = values::key_value)]
+    settings: Vec<(String, String)>,
+}
+
+impl BucketArgs {
+    /// Reads the list of topics at `url`.
+    ///
+    /// # Errors
+    /// If the store fails, or has nothing of klog there.
+    pub async fn catalog(&self, url: &BucketUrl) -> anyhow::Result<Catalog> {
+        let config = RemoteConfig::of(&self.settings).map_err(usage)?;
+        let catalog = Catalog::read(&RemoteFolder::open(url, &config)?).await?;
+        if catalog.topics.is_empty() && catalog.damage.is_empty() {
+            let error = anyhow::anyhow!("{url} has no tiered topics");
+            let hint =
+                "give the value of klog.remote.url, or the folder of a cluster or a topic in it";
+            return Err(advise(error, hint));
+        }
+        Ok(catalog)
+    }
+}

@@ -1,0 +1,297 @@
+//! `klog topics restore`
+
+use std::collections::{BTreeMap, HashMap};
+
+use anyhow::{Context as _, anyhow};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use klog::base::{ErrorCode, TopicName};
+use klog::client::{Admin, CommittedOffset, GroupOffsets, Isolation, NewTopic, OffsetSpec};
+use klog::config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
+use klog::remote::Manifest;
+use klog::remote::catalog::{Catalog, FoundTopic, GroupOffset, load_offsets, offset_copies};
+use serde::Serialize;
+
+use crate::admin_args::{Change, Common, admin};
+use crate::bucket::BucketArgs;
+use crate::connect::explain;
+use crate::exit::advise;
+use crate::output::{Outcome, count, local_time, note};
+use crate::{cluster, values};
+
+const PARALLEL_REQUESTS: usize = 16;
+
+/// Bring tiered topics from a bucket into this cluster, without copying their records
+///
+/// A topic returns with its partitions, its configs, each uploaded record at its offset, and the
+/// offsets of its groups as of their last copy. Records that were only on the old cluster's disks
+/// are missing. The brokers need klog.remote.url. They read the old records where they are, and
+/// never write or delete there. With ACLs, a restore needs the right to alter the cluster.
+#[derive(clap::Args, Debug)]
+#[command(after_long_help = "Examples:
+  klog topics restore orders --from s3://backups/klog --dry-run
+  klog topics restore --all --from s3://backups/klog")]
+pub struct Args {
+    /// The topics
+    #[arg(value_name = "NAME", value_parser = values::topic, required_unless_present = "all")]
+    names: Vec<TopicName>,
+    /// All topics of other clusters, except deleted ones
+    #[arg(long, conflicts_with = "names")]
+    all: bool,
+    /// The old cluster's klog.remote.url, or the folder of a cluster or a topic in it
+    #[arg(long, value_name = "URL", value_parser = BucketUrl::parse)]
+    from: BucketUrl,
+    /// Replicas per partition [default: as before, as far as there are brokers]
+    #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..))]
+    replication_factor: Option<i16>,
+    #[command(flatten)]
+    bucket: BucketArgs,
+    #[command(flatten)]
+    change: Change,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Serialize)]
+struct RestoredTopic {
+    topic: String,
+    change: &'static str,
+    from: String,
+    partitions: Vec<RestoredPartition>,
+    groups: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct RestoredPartition {
+    partition: i32,
+    earliest: i64,
+    end: i64,
+    newest_at: Option<i64>,
+    /// The old partition has had at least so many offsets more.
+    missing: i64,
+}
+
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    let catalog = args.bucket.catalog(&args.from).await?;
+    let admin = admin(&args.common).await?;
+    let target = admin.describe_cluster().await.map_err(explain)?;
+    let topics = choose(&args, &catalog, &target.cluster_id)?;
+    let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
+    for error in catalog.damage.iter().filter(|_| args.all) {
+        outcome.failed(error.clone().into());
+    }
+    let offsets = group_offsets(&topics, &mut outcome).await?;
+    let brokers = i16::try_from(target.brokers.len()).unwrap_or(i16::MAX);
+    for topic in &topics {
+        let offsets = offsets.get(&topic.document.id).map_or(&[][..], Vec::as_slice);
+        let replicas =
+            args.replication_factor.unwrap_or(topic.document.replication_factor.min(brokers));
+        match restore(&admin, topic, (replicas, offsets), args.change.dry_run, &mut outcome).await {
+            Ok(restored) => report(&restored, &mut outcome)?,
+            Err(error) => outcome.failed(error),
+        }
+    }
+    for (folder, cluster) in catalog.clusters.iter().filter(|_| args.all) {
+        let is_source = topics.iter().any(|topic| topic.cluster.url() == folder.url());
+        if is_source && !cluster.local_topics.is_empty() {
+            let names = cluster.local_topics.join(", ");
+            tracing::warn!("these topics were not tiered, and are not in the bucket: {names}");
+        }
+    }
+    outcome.finish()
+}
+
+/// One topic for each name.
+fn choose<'a>(args: &Args, catalog: &'a Catalog, own: &str) -> anyhow::Result<Vec<&'a FoundTopic>> {
+    let mut by_name: BTreeMap<&str, Vec<&FoundTopic>> = BTreeMap::new();
+    for topic in &catalog.topics {
+        let (name, is_addressed) = (&topic.document.name, topic.folder.url().contains(&args.from));
+        let is_meant = args.all || args.names.iter().any(|it| it.as_str() == name);
+        // The objects of a deleted topic go with its entry in the trash.
+        let is_own = topic.cluster.url().name() == own;
+        if is_meant && !is_own && (is_addressed || !topic.document.is_deleted) {
+            by_name.entry(name).or_default().push(topic);
+        }
+    }
+    let unknown = args.names.iter().find(|name| !by_name.contains_key(name.as_str()));
+    if unknown.is_some() || by_name.is_empty() {
+        catalog.damage.iter().for_each(|error| tracing::warn!("{error}"));
+        let what = unknown.map_or("topic".to_owned(), |name| format!("topic {name}"));
+        let error = anyhow!("{} has no {what} of another cluster", args.from);
+        let hint = format!(
+            "`klog dump-segment {}` lists the topics; `klog topics undelete` brings back those of this cluster",
+            klog::base::quoted(args.from.to_string())
+        );
+        return Err(advise(error, hint));
+    }
+    let only = |(name, found): (&str, Vec<&'a FoundTopic>)| match found[..] {
+        [only] => Ok(only),
+        _ => {
+            let urls = Vec::from_iter(found.iter().map(|topic| topic.folder.url().to_string()));
+            let error = anyhow!("several topics have the name {name}: {}", urls.join(", "));
+            Err(advise(error, "--from with the folder of a cluster or of a topic selects one"))
+        }
+    };
+    by_name.into_iter().map(only).collect()
+}
+
+/// The copied offsets, by the id of their topic. A damaged copy does not stop the restore.
+async fn group_offsets(
+    topics: &[&FoundTopic],
+    outcome: &mut Outcome,
+) -> anyhow::Result<HashMap<String, Vec<GroupOffset>>> {
+    let clusters: HashMap<_, _> = topics.iter().map(|it| (it.cluster.url(), &it.cluster)).collect();
+    let mut by_topic: HashMap<String, Vec<GroupOffset>> = HashMap::new();
+    for cluster in clusters.into_values() {
+        let copies = stream::iter(offset_copies(cluster).await?);
+        let mut copies = copies.map(|it| load_offsets(cluster, it)).buffered(PARALLEL_REQUESTS);
+        while let Some(copy) = copies.next().await {
+            match copy {
+                Ok(offsets) => offsets.into_iter().for_each(|offset| {
+                    by_topic.entry(offset.topic_id.clone()).or_default().push(offset);
+                }),
+                Err(error) if error.is_damage() => {
+                    outcome.failed(
+                        anyhow!(error).context("cannot restore the offsets of some groups"),
+                    );
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+    Ok(by_topic)
+}
+
+async fn restore(
+    admin: &Admin,
+    topic: &FoundTopic,
+    (replicas, offsets): (i16, &[GroupOffset]),
+    dry_run: bool,
+    outcome: &mut Outcome,
+) -> anyhow::Result<RestoredTopic> {
+    let name = TopicName::new(&topic.document.name)?;
+    let failed = || format!("cannot restore topic {name}");
+    let load = async |partition: i32| {
+        let manifest = Manifest::of_partition(&topic.partition(partition)).await?;
+        let (earliest, end) = (manifest.start, manifest.end().get());
+        let newest_at = manifest.entries.last().map(|last| last.newest_ms);
+        let missing = manifest.known_end.saturating_sub(end).max(0);
+        anyhow::Ok(RestoredPartition { partition, earliest, end, newest_at, missing })
+    };
+    let partitions =
+        stream::iter(0..topic.document.partitions).map(load).buffered(PARALLEL_REQUESTS);
+    let mut partitions: Vec<RestoredPartition> =
+        partitions.try_collect().await.with_context(failed)?;
+    create(admin, &name, topic, replicas, dry_run).await?;
+    let mut served = Ok(());
+    if !dry_run {
+        served = until_served(admin, &name, &mut partitions).await.with_context(|| {
+            format!("topic {name} is created, but its brokers do not read the bucket yet; their logs say why")
+        });
+    }
+    let mut groups: BTreeMap<&str, GroupOffsets> = BTreeMap::new();
+    for GroupOffset { group, partition, offset, metadata, .. } in offsets {
+        let at = usize::try_from(*partition).ok().and_then(|at| partitions.get_mut(at));
+        let Some(restored) = at else { continue };
+        restored.missing = restored.missing.max(offset.saturating_sub(restored.end));
+        // New records get the offsets of the missing ones, and the group must not skip them.
+        let committed = CommittedOffset {
+            metadata: metadata.clone(),
+            ..CommittedOffset::at(restored.end.min(*offset))
+        };
+        groups.entry(group).or_default().insert((name.clone(), *partition), committed);
+    }
+    let mut committed = Vec::new();
+    for (group, offsets) in groups {
+        let commit = async {
+            admin.alter_group_offsets(group, &offsets).await?.into_iter().try_for_each(|(_, it)| it)
+        };
+        match if dry_run { Ok(()) } else { commit.await } {
+            Ok(()) => committed.push(group.to_owned()),
+            Err(error) => {
+                let lines =
+                    offsets.iter().map(|((_, at), it)| format!("partition {at} at {}", it.offset));
+                let was = Vec::from_iter(lines).join(", ");
+                let error = explain(error)
+                    .context(format!("cannot restore group {group} in topic {name}: {was}"));
+                outcome.failed(advise(
+                    error,
+                    "stop its members; `klog groups reset` then sets the offsets",
+                ));
+            }
+        }
+    }
+    let (topic, from) = (name.to_string(), topic.folder.url().to_string());
+    served.map(|()| RestoredTopic { topic, change: "restore", from, partitions, groups: committed })
+}
+
+async fn create(
+    admin: &Admin,
+    name: &TopicName,
+    topic: &FoundTopic,
+    replicas: i16,
+    dry_run: bool,
+) -> anyhow::Result<()> {
+    let mut configs = topic.document.configs.clone();
+    // These name brokers of the old cluster.
+    configs.retain(|key, _| !key.ends_with(".replication.throttled.replicas"));
+    configs.insert(REMOTE_STORAGE_ENABLE.to_owned(), "true".to_owned());
+    configs.insert(RESTORE_FROM.to_owned(), topic.folder.url().to_string());
+    let new = NewTopic {
+        name: name.clone(),
+        partitions: Some(topic.document.partitions),
+        assignments: Vec::new(),
+        replication_factor: Some(replicas),
+        configs: configs.into_iter().collect(),
+    };
+    let created = admin.create_topics(&[new], dry_run).await.map_err(explain)?;
+    match created.into_iter().find_map(|(_, created)| created.err()) {
+        None => Ok(()),
+        Some(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => Err(advise(
+            anyhow!("topic {name} already exists"),
+            "if a client has created it again: stop the clients, and delete the new topic first",
+        )),
+        Some(error) => Err(explain(error).context(format!("cannot restore topic {name}"))),
+    }
+}
+
+/// Waits until the leaders have read the bucket. A cluster that is alive may have uploaded more by
+/// then.
+async fn until_served(
+    admin: &Admin,
+    name: &TopicName,
+    partitions: &mut [RestoredPartition],
+) -> anyhow::Result<()> {
+    let all = Vec::from_iter(partitions.iter().map(|it| (name.clone(), it.partition)));
+    let ends =
+        cluster::offsets(admin, &all, OffsetSpec::Latest, Isolation::ReadUncommitted).await?;
+    for (partition, key) in partitions.iter_mut().zip(&all) {
+        let end = ends.get(key).and_then(|found| found.offset).unwrap_or(0);
+        anyhow::ensure!(end >= partition.end, "partition {} ends at offset {end}", key.1);
+        if end > partition.end {
+            note(format!(
+                "{name}-{} has grown to offset {end}: a producer or the old cluster is running",
+                key.1
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn report(restored: &RestoredTopic, outcome: &mut Outcome) -> anyhow::Result<()> {
+    let RestoredTopic { topic, partitions, groups, .. } = restored;
+    let offsets: i64 =
+        partitions.iter().fold(0, |sum, it| sum.saturating_add(it.end - it.earliest));
+    let (of, groups) = (count(partitions.len(), "partition"), count(groups.len(), "group"));
+    let what = format!("topic {topic} with {} in {of}, and {groups}", count(offsets, "offset"));
+    outcome.done(restored, format!("restore {what}"), format!("restored {what}"))?;
+    for RestoredPartition { partition, end, newest_at, missing, .. } in partitions {
+        let newest =
+            newest_at.map_or(String::new(), |at| format!(", after {}", local_time(Some(at))));
+        let known = match missing {
+            0 => String::new(),
+            _ => format!(": at least {}", count(*missing, "offset")),
+        };
+        note(format!("{topic}-{partition} lacks any records from offset {end} on{newest}{known}"));
+    }
+    Ok(())
+}

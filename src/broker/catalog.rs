@@ -1,0 +1,218 @@
+//! Keeps the bucket's description of the cluster current, so that `klog topics restore` needs nothing
+//! else. The active controller describes the topics and deletes the objects of deleted ones; each
+//! coordinator copies the offsets of its groups.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::start_error::StartError;
+use crate::api::Node;
+use crate::base::{LeaderEpoch, TopicId, millis};
+use crate::config::{BrokerConfig, Topology};
+use crate::meta::{Command, ConfigResource, Image};
+use crate::partition::Tiering;
+use crate::remote::catalog::{
+    ClusterDocument, GroupOffset, TopicDocument, offset_copies, store_offsets, topic_folder,
+};
+use crate::remote::{RemoteError, RemoteFolder};
+
+/// The least time between two rounds that changes of the metadata cause.
+const GATHER: Duration = Duration::from_millis(50);
+
+/// The bucket of `klog.remote.url`, if it is set. Sends no request.
+pub fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartError> {
+    let url = config.remote.url.as_ref();
+    Ok(url.map(|url| RemoteFolder::open(url, &config.remote)).transpose()?)
+}
+
+/// Creates the folder that serves as the bucket. Once topics rely on it, its absence is an outage.
+pub fn create_folder(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
+    let url = config.remote.url.as_ref().filter(|url| url.bucket().is_none());
+    let Some(url) = url.filter(|_| image.tiered_topics().next().is_none()) else { return Ok(()) };
+    let created = std::fs::create_dir_all(format!("/{}", url.path()));
+    let failed = |error: std::io::Error| RemoteError::Settings {
+        url: url.to_string(),
+        detail: error.to_string(),
+    };
+    Ok(created.map_err(failed)?)
+}
+
+pub fn start(node: &Arc<Node>) {
+    let Some(tiering) = &node.tiering else { return };
+    let catalog = Catalog {
+        node: node.clone(),
+        tiering: tiering.clone(),
+        cluster: None,
+        topics: HashMap::new(),
+        emptied: HashSet::new(),
+        offsets: HashMap::new(),
+        hasher: RandomState::new(),
+    };
+    tiering.spawn(catalog.run());
+}
+
+/// The documents as this node has written them.
+struct Catalog {
+    node: Arc<Node>,
+    tiering: Arc<Tiering>,
+    cluster: Option<ClusterDocument>,
+    topics: HashMap<TopicId, TopicDocument>,
+    /// The discarded topics whose folders were empty in the last round.
+    emptied: HashSet<TopicId>,
+    /// For each partition of `__consumer_offsets`: its leader epoch, and the hash of its copy.
+    offsets: HashMap<i32, (LeaderEpoch, u64)>,
+    hasher: RandomState,
+}
+
+impl Catalog {
+    async fn run(mut self) {
+        let (interval, mut changes) =
+            (millis(self.node.config.remote.interval_ms), self.node.store.changes());
+        let mut due = Instant::now();
+        loop {
+            let is_due = Instant::now() >= due;
+            if let Err(error) = self.round(is_due).await {
+                self.tiering.report(
+                    &error,
+                    "cannot describe the cluster in the bucket",
+                    "; retrying",
+                );
+            }
+            if is_due {
+                self.tiering.reader.expire();
+                due = Instant::now() + interval;
+            }
+            tokio::time::sleep(GATHER).await;
+            let _ = tokio::time::timeout_at(due, changes.changed()).await; // either begins a round
+        }
+    }
+
+    async fn round(&mut self, is_due: bool) -> Result<(), RemoteError> {
+        self.tiering.check_store().await?;
+        let (node, image) = (self.node.clone(), self.node.image());
+        let is_in_charge =
+            node.config.topology() == Topology::Standalone || node.active_controller().is_some();
+        let is_used = image.tiered_topics().next().is_some() || self.cluster.is_some();
+        let mut done = Ok(());
+        if is_in_charge && is_used {
+            done = self.describe_topics(&image).await;
+        } else {
+            (self.cluster, self.topics) = Default::default();
+        }
+        if is_due && is_used {
+            done = done.and(self.copy_offsets(&image).await);
+        }
+        if is_due && is_in_charge {
+            done = done.and(self.sweep(&image).await);
+        }
+        done
+    }
+
+    async fn describe_topics(&mut self, image: &Image) -> Result<(), RemoteError> {
+        let local =
+            image.topics().filter(|it| !it.name.is_internal() && image.tiered(it.id).is_none());
+        let local_topics = local.map(|topic| topic.name.to_string()).collect();
+        let cluster = ClusterDocument { id: self.node.cluster_id.clone(), local_topics };
+        if self.cluster.as_ref() != Some(&cluster) {
+            cluster.store(&self.tiering.folder).await?;
+            self.cluster = Some(cluster);
+        }
+        self.topics.retain(|id, _| image.tiered(*id).is_some() || image.trashed(*id).is_some());
+        for entry in image.tiered_topics() {
+            let folder = topic_folder(&self.tiering.folder, entry.name(), entry.id);
+            let known = self.topics.get(&entry.id);
+            let document = match image.topic_by_id(entry.id) {
+                Some(topic) if !entry.is_discarded() => {
+                    let configs = image.configs(&ConfigResource::topic(topic.name.as_str()));
+                    let replicas = |it: &crate::meta::records::topics::PartitionRecord| {
+                        it.replicas.len().saturating_sub(it.adding_replicas.len())
+                    };
+                    TopicDocument {
+                        name: topic.name.to_string(),
+                        id: topic.id.to_string(),
+                        partitions: topic.partitions.len() as i32,
+                        replication_factor: topic.partitions.first().map_or(1, replicas) as i16,
+                        configs: configs.cloned().unwrap_or_default(),
+                        is_deleted: false,
+                    }
+                }
+                None if image.trashed(entry.id).is_some()
+                    && known.is_none_or(|it| !it.is_deleted) =>
+                {
+                    match TopicDocument::load(&folder).await {
+                        Err(error) if error.is_damage() => continue,
+                        stored => TopicDocument { is_deleted: true, ..stored? },
+                    }
+                }
+                _ => continue,
+            };
+            if known != Some(&document) {
+                self.topics.remove(&entry.id);
+                document.store(&folder).await?;
+                self.topics.insert(entry.id, document);
+            }
+        }
+        Ok(())
+    }
+
+    /// A folder has to be empty in two rounds: leaders learn of a deletion a little later.
+    async fn sweep(&mut self, image: &Image) -> Result<(), RemoteError> {
+        let emptied = std::mem::take(&mut self.emptied);
+        for entry in image
+            .tiered_topics()
+            .filter(|entry| self.node.image().may_sweep(entry.id))
+            .collect::<Vec<_>>()
+        {
+            let folder = topic_folder(&self.tiering.folder, entry.name(), entry.id);
+            let objects = folder.delete_all().await?;
+            if objects > 0 {
+                tracing::info!(topic = entry.name(), objects, "deleted {}", folder.url());
+            } else if !emptied.contains(&entry.id) {
+                self.emptied.insert(entry.id);
+            } else if let Err(error) = self.node.store.submit(Command::ForgetTiered(entry.id)).await
+            {
+                tracing::debug!(%error, "cannot note that a topic's objects are deleted; retrying later");
+            }
+        }
+        Ok(())
+    }
+
+    async fn copy_offsets(&mut self, image: &Image) -> Result<(), RemoteError> {
+        let tiered = image.tiered_topics().filter(|entry| !entry.is_discarded());
+        let ids: BTreeMap<&str, TopicId> = tiered.map(|entry| (entry.name(), entry.id)).collect();
+        let mut copies = None;
+        for (partition, epoch) in self.node.groups.loaded_partitions() {
+            let Some(all) = self.node.groups.offsets_in(partition, |it| ids.contains_key(it))
+            else {
+                continue;
+            };
+            let mut offsets =
+                Vec::from_iter(all.into_iter().map(|(group, at, committed)| GroupOffset {
+                    group: group.to_string(),
+                    topic_id: ids[at.topic.as_str()].to_string(),
+                    partition: at.partition.get(),
+                    offset: committed.offset,
+                    metadata: committed.metadata.to_string(),
+                    committed_at: committed.committed_at,
+                }));
+            offsets.sort_unstable();
+            let state = (epoch, self.hasher.hash_one(&offsets));
+            if self.offsets.get(&partition) == Some(&state) {
+                continue;
+            }
+            self.offsets.remove(&partition);
+            if offsets.is_empty() && copies.is_none() {
+                copies = Some(offset_copies(&self.tiering.folder).await?);
+            }
+            if !offsets.is_empty() || copies.iter().flatten().any(|it| *it == partition) {
+                store_offsets(&self.tiering.folder, partition, &offsets).await?;
+            }
+            self.offsets.insert(partition, state);
+        }
+        Ok(())
+    }
+}

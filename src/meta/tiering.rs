@@ -1,0 +1,171 @@
+//! The topics whose segments klog keeps in a bucket, and those whose objects have to be deleted.
+//!
+//! Like an entry of the trash, an entry is stored as the configs of a topic with an invalid name. A
+//! topic with `remote.storage.enable=true` and without an entry is tiered by Apache Kafka. Only an
+//! entry that says so justifies deleting a topic's objects: metadata from a backup may lack a topic
+//! that is alive in the bucket.
+
+use std::collections::BTreeMap;
+
+use super::command::{Refused, refuse};
+use super::configs::{ConfigChange, change_configs};
+use super::features::node_without;
+use super::image::{ConfigResource, Image, ResourceKind, Topic};
+use super::{CLAIMED_FEATURES, MetadataRecord};
+use crate::base::{ErrorCode, TopicId, TopicName};
+use crate::config::{BrokerConfig, BucketUrl, REMOTE_STORAGE_ENABLE};
+
+/// The feature that nodes with a bucket claim. It is never finalized.
+const FEATURE: &str = "klog.remote.version";
+const RESOURCE: &str = "klog-remote:";
+const NAME: &str = "name";
+const SOURCE: &str = "source";
+const DISCARDED: &str = "discarded";
+
+/// The features in the registration of a node with this configuration.
+pub fn claimed_features(config: &BrokerConfig) -> Vec<(&'static str, i16, i16)> {
+    let bucket = config.remote.url.is_some().then_some((FEATURE, 0, 1));
+    CLAIMED_FEATURES.into_iter().chain(bucket).collect()
+}
+
+/// A topic that has a folder in the bucket.
+#[derive(Clone, Copy, Debug)]
+pub struct Tiered<'a> {
+    pub id: TopicId,
+    fields: &'a BTreeMap<String, String>,
+}
+
+impl<'a> Tiered<'a> {
+    pub fn name(&self) -> &'a str {
+        self.fields.get(NAME).map_or("", String::as_str)
+    }
+
+    /// The folder of the topic that this one was restored from.
+    pub fn source(&self) -> Option<&'a str> {
+        self.fields.get(SOURCE).map(String::as_str)
+    }
+
+    /// Whether the topic was deleted, or has turned tiered storage off.
+    pub fn is_discarded(&self) -> bool {
+        self.fields.contains_key(DISCARDED)
+    }
+}
+
+impl Image {
+    pub fn tiered_topics(&self) -> impl Iterator<Item = Tiered<'_>> {
+        let entries = self.configs.range(ConfigResource::topic(RESOURCE)..);
+        entries.map_while(|(resource, fields)| {
+            let id = TopicId::parse(resource.name.strip_prefix(RESOURCE)?)?;
+            (resource.kind == ResourceKind::Topic as i8).then_some(Tiered { id, fields })
+        })
+    }
+
+    /// The entry of a topic that uses its folder.
+    pub fn tiered(&self, id: TopicId) -> Option<Tiered<'_>> {
+        self.tiering_entry(id).filter(|entry| !entry.is_discarded())
+    }
+
+    /// Whether no topic can use the objects in a topic's folder again.
+    pub fn may_sweep(&self, id: TopicId) -> bool {
+        self.tiering_entry(id).is_some_and(|it| it.is_discarded()) && self.trashed(id).is_none()
+    }
+
+    fn tiering_entry(&self, id: TopicId) -> Option<Tiered<'_>> {
+        self.configs(&resource(id)).map(|fields| Tiered { id, fields })
+    }
+}
+
+fn resource(id: TopicId) -> ConfigResource {
+    ConfigResource::topic(&format!("{RESOURCE}{id}"))
+}
+
+pub(super) fn is_true(value: &str) -> bool {
+    value.trim().eq_ignore_ascii_case("true")
+}
+
+/// The entry of a topic that turns tiered storage on.
+pub(super) fn enable(
+    image: &Image,
+    (name, id): (&TopicName, TopicId),
+    source: Option<&str>,
+) -> Result<Vec<MetadataRecord>, Refused> {
+    let invalid = |why: String| {
+        refuse(ErrorCode::InvalidConfig, format!("{REMOTE_STORAGE_ENABLE}=true: {why}"))
+    };
+    if let Some(node) = image.node_without_trash() {
+        return invalid(format!(
+            "{node} is Apache Kafka or an older klog, and cannot read klog's segments in a bucket"
+        ));
+    }
+    if let Some((node, _)) = node_without(image, FEATURE, 1) {
+        return invalid(format!(
+            "tiered storage is disabled in {node}; set klog.remote.url on all nodes, and restart them"
+        ));
+    }
+    if name.is_internal() {
+        return invalid("coordinators read their topics only from their own disks".to_owned());
+    }
+    if image.tiering_entry(id).is_some() {
+        return invalid(
+            "the topic's earlier objects are being deleted; try again in a few minutes".to_owned(),
+        );
+    }
+    if let Some(Err(why)) = source.map(BucketUrl::parse) {
+        return invalid(format!("the address to restore from {why}"));
+    }
+    let fields = [(NAME, Some(name.as_str())), (SOURCE, source)];
+    let fields = fields.map(|(key, value)| (key.to_owned(), value.map(str::to_owned)));
+    Ok(change_configs(image, &resource(id), &fields))
+}
+
+/// The changes of a topic's entry that new configs need.
+pub(super) fn after_change(
+    image: &Image,
+    topic: &Topic,
+    (current, wanted): (&BTreeMap<String, String>, &BTreeMap<String, String>),
+) -> Result<Vec<MetadataRecord>, Refused> {
+    let has =
+        |configs: &BTreeMap<String, String>, key| configs.get(key).is_some_and(|it| is_true(it));
+    match (has(current, REMOTE_STORAGE_ENABLE), has(wanted, REMOTE_STORAGE_ENABLE)) {
+        (false, true) => enable(image, (&topic.name, topic.id), None),
+        (true, false) if !has(wanted, "remote.log.delete.on.disable") => refuse(
+            ErrorCode::InvalidConfig,
+            "turning tiered storage off deletes the records that are only in the bucket; set \
+             remote.log.delete.on.disable=true to accept that, or remote.log.copy.disable=true to keep them",
+        ),
+        (true, false) => Ok(set_discarded(image, topic.id, true)),
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Marks a topic's objects for deletion, or takes the mark back. Nothing for other topics.
+pub(super) fn set_discarded(image: &Image, id: TopicId, is_discarded: bool) -> Vec<MetadataRecord> {
+    let change = (DISCARDED.to_owned(), is_discarded.then(|| "true".to_owned()));
+    image
+        .tiering_entry(id)
+        .map_or_else(Vec::new, |_| change_configs(image, &resource(id), &[change]))
+}
+
+/// Removes the entry of a topic whose objects are deleted.
+pub(super) fn forget(image: &Image, id: TopicId) -> Vec<MetadataRecord> {
+    let entry = image.tiering_entry(id).filter(|_| image.may_sweep(id));
+    let keys = entry.into_iter().flat_map(|entry| entry.fields.keys());
+    let changes: Vec<ConfigChange> = keys.map(|key| (key.clone(), None)).collect();
+    change_configs(image, &resource(id), &changes)
+}
+
+/// Refuses replicas of a tiered topic on brokers that cannot read its bucket.
+pub(super) fn check_hosts(image: &Image, topic: TopicId, replicas: &[i32]) -> Result<(), Refused> {
+    let lacks_bucket = |id: &&i32| {
+        image.broker(**id).is_some_and(|it| it.features.iter().all(|it| *it.name != *FEATURE))
+    };
+    match image.tiered(topic).and_then(|_| replicas.iter().find(lacks_bucket)) {
+        Some(id) => refuse(
+            ErrorCode::InvalidReplicaAssignment,
+            format!(
+                "the topic is tiered, and broker {id} is Apache Kafka or lacks klog.remote.url"
+            ),
+        ),
+        None => Ok(()),
+    }
+}

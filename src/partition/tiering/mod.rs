@@ -1,0 +1,298 @@
+//! Tiered storage on this broker: a task for each replica of a tiered topic, and the reads below the
+//! start of a local log.
+//!
+//! All work with the store runs on threads of its own, at a lower priority. A request never waits
+//! for the store while it has other work.
+
+mod follower;
+mod leader;
+mod reads;
+mod worker;
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI64};
+
+use parking_lot::Mutex;
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::{Notify, OnceCell, Semaphore};
+use tokio::time::Instant;
+
+pub use self::reads::RemoteOffset;
+use super::local::Partition;
+use super::partitions::{Partitions, Slot};
+use crate::base::{Counter, LeaderEpoch, Offset};
+use crate::config::{BrokerConfig, RemoteConfig};
+use crate::meta::Image;
+use crate::os::{Os, Tasks};
+use crate::remote::catalog::topic_folder;
+use crate::remote::{Archive, Manifest, Reader, RemoteError, RemoteFolder};
+use crate::replica::ReplicationQuota;
+
+/// As that of the pool for heavy requests.
+const NICE: i32 = 5;
+/// Segments that are uploaded at once.
+const UPLOADS: usize = 4;
+/// Partitions that change or read their manifests at once.
+const MANIFEST_REQUESTS: usize = 32;
+/// Kafka's defaults of `remote.log.manager.*.quota.window.*`.
+const QUOTA_WINDOWS: (i64, i64) = (11, 1);
+
+type Refreshed = Result<Arc<Manifest>, RemoteError>;
+
+#[derive(Debug, Default)]
+pub struct TieringStats {
+    pub uploaded_bytes: Counter,
+    pub uploaded_segments: Counter,
+    pub read_bytes: Counter,
+    pub failures: Counter,
+    pub damage: Counter,
+}
+
+#[derive(Debug)]
+pub struct Tiering {
+    /// The folder of this cluster.
+    pub folder: RemoteFolder,
+    pub reader: Arc<Reader>,
+    pub stats: TieringStats,
+    config: RemoteConfig,
+    os: Os,
+    tasks: Tasks,
+    partitions: Arc<Partitions>,
+    /// `None` only while it is dropped.
+    runtime: Option<Runtime>,
+    /// Set once the store has passed the check of its conditional writes.
+    checked: OnceCell<()>,
+    uploads: Semaphore,
+    manifest_requests: Semaphore,
+    copy_quota: Mutex<ReplicationQuota>,
+    fetch_quota: Mutex<ReplicationQuota>,
+    /// The last failures in the log, by the steady clock: of the store, and of its contents.
+    reported_ms: [AtomicI64; 2],
+}
+
+/// The remote part of a replica.
+#[derive(Debug)]
+pub struct Tier {
+    folder: RemoteFolder,
+    /// The newest manifest that this replica has seen.
+    manifest: Mutex<Option<Arc<Manifest>>>,
+    /// Held during a read of the manifest: the start and the outcome of the last one.
+    refresh: tokio::sync::Mutex<Option<(Instant, Refreshed)>>,
+    /// `None` on a follower.
+    archive: tokio::sync::Mutex<Option<Archive>>,
+    /// The role in which the worker was last woken.
+    role: Mutex<Option<(LeaderEpoch, bool)>>,
+    wake: Notify,
+    /// The offsets that are being loaded for parked fetches.
+    loading: Mutex<HashSet<Offset>>,
+    /// The offsets whose last read has met damage, with the time by the steady clock.
+    damaged: Mutex<Vec<(Offset, i64)>>,
+    is_beginning: AtomicBool,
+}
+
+impl Tiering {
+    /// `bucket` is `klog.remote.url`. Sends no request.
+    ///
+    /// # Errors
+    /// The threads cannot be started.
+    pub fn new(
+        (config, os, tasks): (&BrokerConfig, &Os, &Tasks),
+        bucket: &RemoteFolder,
+        cluster_id: &str,
+        partitions: Arc<Partitions>,
+    ) -> std::io::Result<Arc<Tiering>> {
+        let threads = std::thread::available_parallelism().map_or(1, usize::from).min(4);
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(threads)
+            .thread_name("remote")
+            // Threads inherit the value, so it is set and not added.
+            .on_thread_start(|| {
+                let own = rustix::process::getpriority_process(Some(rustix::process::getpid()));
+                let _ = own.map(|own| rustix::process::setpriority_process(None, own + NICE));
+            })
+            .enable_all()
+            .build()?;
+        let quota = || Mutex::new(ReplicationQuota::new(QUOTA_WINDOWS.0, QUOTA_WINDOWS.1));
+        // Kafka allows any text as the id.
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
+        Ok(Arc::new(Tiering {
+            folder: bucket.join(&cluster_id.replace(|c| !is_plain(c), "_")),
+            reader: Reader::new(config.remote.cache_bytes, runtime.handle()),
+            stats: TieringStats::default(),
+            config: config.remote.clone(),
+            os: os.clone(),
+            tasks: tasks.clone(),
+            partitions,
+            runtime: Some(runtime),
+            checked: OnceCell::new(),
+            uploads: Semaphore::new(UPLOADS),
+            manifest_requests: Semaphore::new(MANIFEST_REQUESTS),
+            copy_quota: quota(),
+            fetch_quota: quota(),
+            reported_ms: [i64::MIN; 2].map(AtomicI64::new),
+        }))
+    }
+
+    /// Runs a task on the threads for the store, until the node stops.
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let _entered = self.runtime.as_ref().map(Runtime::enter);
+        self.tasks.spawn(task);
+    }
+
+    /// The same with a result. The task runs to its end even if the caller stops waiting.
+    async fn run<T: Send + 'static>(
+        &self,
+        task: impl Future<Output = Result<T, RemoteError>> + Send + 'static,
+    ) -> Result<T, RemoteError> {
+        let (done, result) = tokio::sync::oneshot::channel();
+        self.spawn(async move { drop(done.send(task.await)) });
+        result.await.unwrap_or(Err(RemoteError::Outdated))
+    }
+
+    /// Checks once that the store honours conditional writes.
+    pub async fn check_store(&self) -> Result<(), RemoteError> {
+        let check = || async {
+            let name = format!("probe-{}.json", self.partitions.replication.broker);
+            self.folder.check_conditions(&name).await
+        };
+        self.checked.get_or_try_init(check).await.copied()
+    }
+
+    /// Takes the throttles of the newest metadata, and wakes the replicas with a new role.
+    pub fn follow_metadata(self: &Arc<Tiering>, image: &Image, config: &BrokerConfig) {
+        self.copy_quota.lock().set_limit(config.remote.copy_bytes_per_second);
+        self.fetch_quota.lock().set_limit(config.remote.fetch_bytes_per_second);
+        for topic in image.tiered_topics().filter_map(|it| self.partitions.topic_by_id(it.id)) {
+            for slot in &topic.slots {
+                let Slot::Online(partition) = slot else { continue };
+                let Ok(tier) = self.tier(partition) else {
+                    // Its worker ends.
+                    partition.tier.lock().take().inspect(|tier| tier.wake.notify_one());
+                    continue;
+                };
+                let role = Some((partition.leader_epoch(), partition.leads()));
+                if std::mem::replace(&mut *tier.role.lock(), role) != role {
+                    tier.wake.notify_one();
+                }
+            }
+        }
+    }
+
+    /// The remote part of a replica. The first call starts its worker.
+    ///
+    /// # Errors
+    /// `Outdated` if the topic is not tiered.
+    fn tier(self: &Arc<Tiering>, partition: &Arc<Partition>) -> Result<Arc<Tier>, RemoteError> {
+        if !partition.log().is_tiered() || partition.is_deleted() {
+            return Err(RemoteError::Outdated);
+        }
+        let start = || {
+            let topic = topic_folder(&self.folder, partition.id.topic.as_str(), partition.topic_id);
+            let tier = Arc::new(Tier {
+                folder: topic.join(&partition.id.partition.to_string()),
+                manifest: Mutex::default(),
+                refresh: Default::default(),
+                archive: Default::default(),
+                role: Mutex::new(Some((partition.leader_epoch(), partition.leads()))),
+                wake: Notify::new(),
+                loading: Mutex::default(),
+                damaged: Mutex::default(),
+                is_beginning: AtomicBool::new(false),
+            });
+            self.spawn(worker::run(self.replica(partition, &tier)));
+            tier
+        };
+        Ok(partition.tier.lock().get_or_insert_with(start).clone())
+    }
+
+    fn replica(self: &Arc<Tiering>, partition: &Arc<Partition>, tier: &Arc<Tier>) -> TieredReplica {
+        TieredReplica { tiering: self.clone(), partition: partition.clone(), tier: tier.clone() }
+    }
+
+    fn find(self: &Arc<Tiering>, partition: &Arc<Partition>) -> Result<TieredReplica, RemoteError> {
+        Ok(self.replica(partition, &self.tier(partition)?))
+    }
+}
+
+impl Drop for Tiering {
+    fn drop(&mut self) {
+        // A plain drop blocks, which an async context forbids.
+        self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
+    }
+}
+
+impl Partition {
+    /// Of a tiered partition: the bytes and the segments in the bucket, and the bytes in sealed
+    /// segments that are not there yet.
+    pub fn remote_sizes(&self) -> Option<(u64, u64, u64)> {
+        let tier = self.tier.lock().clone()?;
+        let manifest = tier.manifest.lock().clone();
+        let (bytes, segments, end) =
+            manifest.map_or((0, 0, Offset::ZERO), |it| (it.bytes, it.segments, it.end()));
+        let log = self.log();
+        Some((bytes, segments, log.bytes_from(end).saturating_sub(log.bytes_from(log.end()))))
+    }
+}
+
+/// A replica with its remote part.
+#[derive(Clone, Debug)]
+struct TieredReplica {
+    tiering: Arc<Tiering>,
+    partition: Arc<Partition>,
+    tier: Arc<Tier>,
+}
+
+impl TieredReplica {
+    /// Makes a committed manifest known to readers, unless they know a later one. Returns the newest.
+    fn publish(&self, manifest: Arc<Manifest>) -> Arc<Manifest> {
+        let mut log = self.partition.log();
+        let mut known = self.tier.manifest.lock();
+        let age = |it: &Manifest| (it.leader_epoch, it.revision);
+        match &*known {
+            Some(known) if age(known) >= age(&manifest) => return known.clone(),
+            _ => *known = Some(manifest.clone()),
+        }
+        log.set_bucket_start(manifest.start());
+        manifest
+    }
+
+    /// Reads the manifest. Callers that wait together share one request.
+    async fn refresh(&self) -> Result<Arc<Manifest>, RemoteError> {
+        let asked = Instant::now();
+        let mut last = self.tier.refresh.lock().await;
+        if let Some((_, outcome)) = last.as_ref().filter(|(begun, _)| *begun > asked) {
+            return outcome.clone();
+        }
+        let _permit = self.tiering.manifest_requests.acquire().await;
+        let (begun, start) = (Instant::now(), self.partition.log().start());
+        let outcome = match Manifest::load(&self.tier.folder).await {
+            Ok(Some((manifest, _))) => Ok(self.publish(Arc::new(manifest))),
+            Ok(None) if self.partition.log().relies_on_bucket() => {
+                Err(Manifest::missing(&self.tier.folder))
+            }
+            // No leader has written one yet.
+            Ok(None) => {
+                Ok(self.publish(Arc::new(Manifest { start: start.get(), ..Manifest::default() })))
+            }
+            Err(error) => Err(error),
+        };
+        *last = Some((begun, outcome.clone()));
+        outcome
+    }
+
+    /// Work on the local log, which may wait for the disk. The folder may belong to another topic
+    /// once the replica is deleted.
+    fn with_log<T, E: std::error::Error>(
+        &self,
+        work: impl FnOnce(&mut crate::replica::Replica) -> Result<T, E>,
+    ) -> Result<T, RemoteError> {
+        tokio::task::block_in_place(|| {
+            let mut replica = self.partition.replica();
+            if self.partition.is_deleted() || replica.log.is_offline() || !replica.log.is_tiered() {
+                return Err(RemoteError::Outdated);
+            }
+            work(&mut replica).map_err(RemoteError::local)
+        })
+    }
+}

@@ -1,0 +1,97 @@
+//! The task of a tiered replica: a round of work every `remote.log.manager.task.interval.ms`, and after
+//! each change of its role.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use super::{TieredReplica, Tiering};
+use crate::base::millis;
+use crate::log::Deletion;
+use crate::os::steady_ms;
+use crate::partition::retention::{DeletionReport, delete_expired};
+use crate::remote::RemoteError;
+
+/// The pause after a first failure. It doubles up to the interval.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+/// After an election, an old leader is fenced a few times before it learns of it.
+const QUIET_CONFLICTS: u32 = 8;
+/// The time between two log lines about failures of one kind. An outage hits all partitions.
+const REPORT_MS: i64 = 10_000;
+/// A fenced leader may leave objects behind at any time.
+const ROUNDS_PER_SWEEP: u64 = 120;
+
+pub(super) async fn run(replica: TieredReplica) {
+    let TieredReplica { tiering, partition, tier } = &replica;
+    let (interval, mut failures) = (millis(tiering.config.interval_ms), 0_u32);
+    for round in 1_u64.. {
+        let is_current = partition.tier.lock().as_ref().is_some_and(|it| Arc::ptr_eq(it, tier));
+        if !is_current || partition.is_deleted() {
+            return;
+        }
+        let done = match partition.leads() {
+            _ if partition.is_damaged() => Ok(false),
+            true => replica.lead(round % ROUNDS_PER_SWEEP == 0).await,
+            false => replica.follow().await.map(|()| false),
+        };
+        let pause = match done {
+            Ok(has_more) => {
+                failures = 0;
+                if has_more { Duration::ZERO } else { interval }
+            }
+            Err(error) => {
+                failures = failures.saturating_add(1);
+                let is_race =
+                    matches!(error, RemoteError::Conflict { .. } | RemoteError::Fenced { .. });
+                if !is_race || failures > QUIET_CONFLICTS {
+                    replica.report(&error, "tiered storage is stalled, and local segments stay");
+                }
+                (FIRST_PAUSE * 2_u32.pow(failures.min(16) - 1)).min(interval)
+            }
+        };
+        let _ = tokio::time::timeout(pause, tier.wake.notified()).await; // either begins a round
+    }
+}
+
+impl TieredReplica {
+    /// Deletes the local segments that are uploaded and beyond local retention.
+    pub(super) fn delete_local_copies(&self) -> Result<(), RemoteError> {
+        let mut deletion = Deletion::from(self.partition.log().start());
+        let now = self.tiering.os.clock.now();
+        let done =
+            tokio::task::block_in_place(|| delete_expired(&self.partition, now, &mut deletion));
+        DeletionReport::new("local retention deleted segments").add(&self.partition.id, &deletion);
+        done.map_err(RemoteError::local)
+    }
+
+    pub(super) fn report(&self, error: &RemoteError, effect: &str) {
+        let (id, start) = (&self.partition.id, self.partition.log().start());
+        let remedy = match error {
+            RemoteError::Gap { .. } | RemoteError::Missing { .. } | RemoteError::Damaged { .. } => {
+                format!(
+                    "; check klog.remote.url, or bring the objects back from a copy. `klog topics trim {} -p {} --before {start}` gives up all records that are not on this disk",
+                    id.topic, id.partition
+                )
+            }
+            _ => "; retrying".to_owned(),
+        };
+        self.tiering.report(error, format_args!("{id}: {effect}"), &remedy);
+    }
+}
+
+impl Tiering {
+    /// Counts a failure, and logs it unless one of its kind was just logged.
+    pub fn report(&self, error: &RemoteError, effect: impl std::fmt::Display, remedy: &str) {
+        if *error == RemoteError::Outdated {
+            return;
+        }
+        let (is_damage, now) = (error.is_damage(), steady_ms());
+        if is_damage { &self.stats.damage } else { &self.stats.failures }.bump();
+        let is_due = |last: i64| (now.saturating_sub(last) >= REPORT_MS).then_some(now);
+        match self.reported_ms[usize::from(is_damage)].fetch_update(Relaxed, Relaxed, is_due) {
+            Ok(_) if is_damage => tracing::error!("{effect}: {error}{remedy}"),
+            Ok(_) => tracing::warn!("{effect}: {error}{remedy}"),
+            Err(_) => tracing::debug!("{effect}: {error}"),
+        }
+    }
+}

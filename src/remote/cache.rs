@@ -1,0 +1,181 @@
+//! A cache of objects with a limit in bytes. Each object is loaded once, however many readers want
+//! it, and counts from the start of its load.
+//!
+//! An object that a reader is about to use is not evicted: with more readers than room, the others
+//! wait. Otherwise they would evict each other's objects before the first use.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+
+use super::{Pending, RemoteError};
+
+/// An object stays for this time after its last use.
+const IN_USE: Duration = Duration::from_secs(2);
+/// The pause between two loads of an object that fail.
+const RETRY: Duration = Duration::from_millis(300);
+const WAIT_FOR_ROOM: Duration = Duration::from_millis(20);
+/// The memory of a slot beside its object.
+const SLOT_BYTES: u64 = 1024;
+
+type Loaded<V> = Option<Result<Arc<V>, RemoteError>>;
+
+#[derive(Debug)]
+struct Slot<V> {
+    value: watch::Receiver<Loaded<V>>,
+    bytes: u64,
+    used_at: Instant,
+    /// A reader has read the object to its end.
+    is_spent: bool,
+}
+
+impl<V> Slot<V> {
+    fn is_needed(&self, now: Instant) -> bool {
+        match &*self.value.borrow() {
+            None => true,
+            Some(loaded) => loaded.is_ok() && !self.is_spent && now < self.used_at + IN_USE,
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Slots<V> {
+    by_key: HashMap<String, Slot<V>>,
+    bytes: u64,
+}
+
+impl<V> Slots<V> {
+    fn remove(&mut self, key: &str) {
+        self.bytes -= self.by_key.remove(key).map_or(0, |slot| slot.bytes);
+    }
+
+    /// Evicts until `bytes` more fit into `limit`, unless needed objects would exceed `share` then.
+    fn make_room(&mut self, bytes: u64, (share, limit): (u64, u64)) -> bool {
+        if self.bytes.saturating_add(bytes) <= share {
+            return true;
+        }
+        let now = Instant::now();
+        let needed = self.by_key.values().filter(|slot| slot.is_needed(now));
+        let needed: u64 = needed.map(|slot| slot.bytes).sum();
+        if needed > 0 && needed.saturating_add(bytes) > share {
+            return false;
+        }
+        if self.bytes.saturating_add(bytes) > limit {
+            let spare = self.by_key.iter().filter(|(_, slot)| !slot.is_needed(now));
+            let mut spare: Vec<_> = spare.map(|(key, slot)| (slot.used_at, key.clone())).collect();
+            spare.sort_unstable();
+            // Some more, so that the next loads need no search.
+            let target = limit - limit / 8;
+            for (_, key) in spare {
+                if self.bytes.saturating_add(bytes) > target {
+                    self.remove(&key);
+                }
+            }
+        }
+        true
+    }
+}
+
+#[derive(Debug)]
+pub struct Cache<V> {
+    slots: Arc<Mutex<Slots<V>>>,
+    limit: u64,
+    runtime: Handle,
+}
+
+impl<V: Send + Sync + 'static> Cache<V> {
+    /// Loads run on `runtime`.
+    pub fn new(limit: u64, runtime: Handle) -> Cache<V> {
+        let slots = Arc::new(Mutex::new(Slots { by_key: HashMap::new(), bytes: 0 }));
+        Cache { slots, limit, runtime }
+    }
+
+    pub fn bytes(&self) -> u64 {
+        self.slots.lock().bytes
+    }
+
+    /// The object with this key and size. A cached one is ready at the first poll, on any thread.
+    pub async fn get(
+        &self,
+        key: &str,
+        bytes: u64,
+        load: impl Fn() -> Pending<V>,
+    ) -> Result<Arc<V>, RemoteError> {
+        let mut value = loop {
+            match self.begin(key, (bytes, self.limit), &load) {
+                Some(value) => break value,
+                None => drop(
+                    self.runtime.spawn(async { tokio::time::sleep(WAIT_FOR_ROOM).await }).await,
+                ),
+            }
+        };
+        loop {
+            if let Some(loaded) = value.borrow_and_update().clone() {
+                return loaded;
+            }
+            value.changed().await.map_err(|_| RemoteError::Outdated)?;
+        }
+    }
+
+    /// Begins to load an object that a reader will probably want, if half of the cache is spare.
+    pub fn prefetch(&self, key: &str, bytes: u64, load: impl Fn() -> Pending<V>) {
+        self.begin(key, (bytes, self.limit / 2), &load);
+    }
+
+    /// `None` if there is no room.
+    fn begin(
+        &self,
+        key: &str,
+        (bytes, share): (u64, u64),
+        load: &impl Fn() -> Pending<V>,
+    ) -> Option<watch::Receiver<Loaded<V>>> {
+        let (mut slots, now) = (self.slots.lock(), Instant::now());
+        if let Some(slot) = slots.by_key.get_mut(key) {
+            let has_failed = matches!(*slot.value.borrow(), Some(Err(_)));
+            if !has_failed {
+                (slot.used_at, slot.is_spent) = (now, false);
+            }
+            if now < slot.used_at + RETRY {
+                return Some(slot.value.clone());
+            }
+            slots.remove(key);
+        }
+        // The size comes from the bucket.
+        let bytes = bytes.min(self.limit) + SLOT_BYTES;
+        if !slots.make_room(bytes, (share, self.limit)) {
+            return None;
+        }
+        let (loaded, value) = watch::channel(None);
+        slots.bytes += bytes;
+        let slot = Slot { value: value.clone(), bytes, used_at: now, is_spent: false };
+        slots.by_key.insert(key.to_owned(), slot);
+        drop(slots);
+        let (slots, key, load) = (self.slots.clone(), key.to_owned(), load());
+        self.runtime.spawn(async move {
+            let outcome = load.await.map(Arc::new);
+            if let Some(slot) = slots.lock().by_key.get_mut(&key) {
+                slot.used_at = Instant::now();
+            }
+            loaded.send_replace(Some(outcome));
+        });
+        Some(value)
+    }
+
+    /// Lets an object go as soon as its room is needed.
+    pub fn release(&self, key: &str) {
+        if let Some(slot) = self.slots.lock().by_key.get_mut(key) {
+            slot.is_spent = true;
+        }
+    }
+
+    /// Drops the objects that were not used for this time.
+    pub fn expire(&self, idle: Duration) {
+        let (slots, now) = (&mut *self.slots.lock(), Instant::now());
+        slots.by_key.retain(|_, slot| slot.is_needed(now) || now < slot.used_at + idle);
+        slots.bytes = slots.by_key.values().map(|slot| slot.bytes).sum();
+    }
+}

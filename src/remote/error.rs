@@ -1,0 +1,57 @@
+//! Failures of the object store and of its contents.
+
+use crate::base::{LeaderEpoch, Offset};
+
+/// Why work on a bucket failed. No failure means that records are outside of the log.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum RemoteError {
+    #[error("cannot use {url}: {detail}")]
+    Settings { url: String, detail: String },
+    /// The request may have taken effect, or may take effect later.
+    #[error("cannot {action} {url}: {detail}")]
+    Store { action: &'static str, url: String, detail: String },
+    #[error("another writer has changed {url}")]
+    Conflict { url: String },
+    #[error(
+        "{url} ignores conditional writes (If-Match, If-None-Match); klog needs them to fence old leaders"
+    )]
+    Unconditional { url: String },
+    #[error("{url} belongs to leader epoch {found}, and this leader has epoch {own}")]
+    Fenced { url: String, found: i32, own: LeaderEpoch },
+    #[error("{url} is missing")]
+    Missing { url: String },
+    #[error("{url} is damaged: {detail}")]
+    Damaged { url: String, detail: String },
+    #[error("{url} has format {format}, which a newer klog wrote")]
+    Format { url: String, format: u32 },
+    #[error("{url} ends at offset {end}, but the local log starts at {local_start}")]
+    Gap { url: String, end: Offset, local_start: Offset },
+    #[error("cannot use the local log: {detail}")]
+    Local { detail: String },
+    #[error("the replica has changed, or the broker is stopping")]
+    Outdated,
+}
+
+impl RemoteError {
+    /// Whether the bucket answers, and lacks valid data. A retry alone does not help.
+    pub fn is_damage(&self) -> bool {
+        match self {
+            RemoteError::Missing { .. }
+            | RemoteError::Damaged { .. }
+            | RemoteError::Format { .. }
+            | RemoteError::Gap { .. } => true,
+            RemoteError::Settings { .. }
+            | RemoteError::Store { .. }
+            | RemoteError::Conflict { .. }
+            | RemoteError::Unconditional { .. }
+            | RemoteError::Fenced { .. }
+            | RemoteError::Local { .. }
+            | RemoteError::Outdated => false,
+        }
+    }
+
+    /// A failure of the local log.
+    pub fn local(error: impl std::error::Error) -> RemoteError {
+        RemoteError::Local { detail: crate::base::with_causes(&error) }
+    }
+}

@@ -1,0 +1,51 @@
+//! Keeps the old segments of partitions in an object store, and reads them from there.
+//!
+//! The bucket is the only record of its contents:
+//!
+//! ```text
+//! CLUSTER/cluster.json                                the topics that are not in the bucket
+//! CLUSTER/groups/N.json                               committed offsets
+//! CLUSTER/TOPIC-ID/topic.json                         name, partitions and configs
+//! CLUSTER/TOPIC-ID/PARTITION/partition.json           the manifest: the committed segments
+//! CLUSTER/TOPIC-ID/PARTITION/OFFSET-ID/index.json     the blocks and aborts of a segment
+//! CLUSTER/TOPIC-ID/PARTITION/OFFSET-ID/OFFSET.log     a block: about 4 MiB of whole batches
+//! CLUSTER/TOPIC-ID/PARTITION/OFFSET-ID/page.json      older entries of the manifest
+//! ```
+//!
+//! Objects in the folder of a segment or a page never change. A leader's [`Archive`] changes the
+//! manifest only by conditional writes, which fence earlier leaders. It needs no runtime, so the
+//! simulation drives the same code. A [`Reader`] serves consumers from a bounded cache.
+
+mod archive;
+mod cache;
+pub mod catalog;
+mod disk;
+mod error;
+mod folder;
+mod manifest;
+mod reader;
+mod segment;
+mod store;
+#[cfg(test)]
+mod tests;
+mod verify;
+
+pub use archive::{Archive, ArchiveRules, LocalLog, Retention, Sabotage};
+pub use disk::BucketDisk;
+pub use error::RemoteError;
+pub use folder::RemoteFolder;
+pub use manifest::{Entry, Manifest, Pages};
+pub use reader::{Reader, RemoteBatches, View};
+pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
+pub use store::{Condition, Listing, Object, Pending, Store, Version};
+pub use verify::verify_segment;
+
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+/// Runs work that waits for the disk, while other threads take over this thread's tasks.
+fn blocking<T>(work: impl FnOnce() -> T) -> T {
+    match Handle::try_current().map(|handle| handle.runtime_flavor()) {
+        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
+        _ => work(),
+    }
+}

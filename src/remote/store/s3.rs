@@ -1,0 +1,227 @@
+//! S3 and its relatives, through the `object_store` crate and klog's HTTP client.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::{StreamExt as _, stream};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody,
+    HttpResponse, HttpService,
+};
+use object_store::path::Path;
+use object_store::{
+    ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig,
+    UpdateVersion,
+};
+
+use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Version};
+use crate::base::shortened;
+use crate::config::{BucketUrl, RemoteConfig};
+use crate::net::{HttpPool, PoolError, Tls, TlsSettings};
+use crate::remote::RemoteError;
+
+/// The variables by which AWS gives a pod or a container its role.
+const ROLE_VARIABLES: [(&str, Key); 6] = [
+    ("AWS_WEB_IDENTITY_TOKEN_FILE", Key::WebIdentityTokenFile),
+    ("AWS_ROLE_ARN", Key::RoleArn),
+    ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", Key::ContainerCredentialsRelativeUri),
+    ("AWS_CONTAINER_CREDENTIALS_FULL_URI", Key::ContainerCredentialsFullUri),
+    ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", Key::ContainerAuthorizationTokenFile),
+    ("AWS_EC2_METADATA_SERVICE_ENDPOINT", Key::MetadataEndpoint),
+];
+
+#[derive(Debug)]
+pub struct S3(Arc<AmazonS3>);
+
+impl S3 {
+    pub fn open(url: &BucketUrl, bucket: &str, config: &RemoteConfig) -> Result<S3, RemoteError> {
+        let refuse = |detail: String| RemoteError::Settings { url: url.to_string(), detail };
+        // The callers retry too, and know better for how long.
+        let retry = RetryConfig {
+            max_retries: 2,
+            retry_timeout: Duration::from_secs(20),
+            ..RetryConfig::default()
+        };
+        let pool = HttpPool::new(Tls::new(TlsSettings::default()), MAX_OBJECT_BYTES);
+        let mut builder = AmazonS3Builder::new()
+            .with_bucket_name(bucket)
+            .with_retry(retry)
+            .with_allow_http(true)
+            .with_http_connector(Connector(Arc::new(pool)));
+        let region = config.region.clone().or_else(|| variable("AWS_REGION"));
+        if let Some(region) = region.or_else(|| variable("AWS_DEFAULT_REGION")) {
+            builder = builder.with_region(header_text("the region", region).map_err(refuse)?);
+        }
+        let endpoint = config.endpoint.clone().or_else(|| variable("AWS_ENDPOINT_URL_S3"));
+        if let Some(endpoint) = endpoint.or_else(|| variable("AWS_ENDPOINT_URL")) {
+            if !matches!(crate::net::OAuthUrl::parse(&endpoint), Ok(crate::net::OAuthUrl::Http(_)))
+            {
+                return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
+            }
+            builder = builder.with_endpoint(endpoint);
+        }
+        let store = with_credentials(builder, config).map_err(refuse)?.build();
+        Ok(S3(Arc::new(store.map_err(|error| refuse(error.to_string()))?)))
+    }
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().map(|it| it.trim().to_owned()).filter(|it| !it.is_empty())
+}
+
+/// `object_store` panics on a value that no header can hold.
+fn header_text(what: &str, text: String) -> Result<String, String> {
+    let is_valid = text.bytes().all(|byte| byte.is_ascii_graphic());
+    is_valid.then_some(text).ok_or_else(|| format!("{what} has spaces or other invalid characters"))
+}
+
+/// Without keys `object_store` asks the cloud's metadata address, which needs the operator's consent.
+fn with_credentials(
+    mut builder: AmazonS3Builder,
+    config: &RemoteConfig,
+) -> Result<AmazonS3Builder, String> {
+    if config.machine_role {
+        for (name, key) in ROLE_VARIABLES {
+            if let Some(value) = variable(name) {
+                builder = builder.with_config(key, value);
+            }
+        }
+        return Ok(builder);
+    }
+    let (id, secret, token) = match (&config.access_key_id, &config.secret_access_key) {
+        (Some(id), Some(secret)) => (Some(id.clone()), Some(secret.expose().to_owned()), None),
+        _ => (
+            variable("AWS_ACCESS_KEY_ID"),
+            variable("AWS_SECRET_ACCESS_KEY"),
+            variable("AWS_SESSION_TOKEN"),
+        ),
+    };
+    let Some((id, secret)) = id.zip(secret) else {
+        return Err("there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
+             klog.remote.access.key.id and klog.remote.secret.access.key, or klog.remote.machine.role=true"
+            .to_owned());
+    };
+    if let Some(token) = token {
+        builder = builder.with_token(header_text("AWS_SESSION_TOKEN", token)?);
+    }
+    let id = header_text("the id of the access key", id)?;
+    Ok(builder.with_access_key_id(id).with_secret_access_key(secret))
+}
+
+/// The store's own code and message, if its answer has them.
+fn failure(action: &'static str, url: &BucketUrl, error: impl ToString) -> RemoteError {
+    let text = error.to_string();
+    let element = |name: &str| {
+        let (_, rest) = text.split_once(&format!("<{name}>"))?;
+        Some(rest.split_once('<')?.0)
+    };
+    let detail = match (element("Code"), text.rsplit_once("HTTP error: ")) {
+        (Some(code), _) => format!("{code}: {}", element("Message").unwrap_or_default()),
+        (None, Some((_, cause))) => cause.to_owned(),
+        (None, None) => text.clone(),
+    };
+    let detail = shortened(&detail, 400).replace(char::is_control, " ");
+    RemoteError::Store { action, url: url.to_string(), detail }
+}
+
+/// A missing bucket has the status of a missing object.
+fn is_absent(error: &Error) -> bool {
+    matches!(error, Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket")
+}
+
+fn key(url: &BucketUrl) -> Result<Path, RemoteError> {
+    Path::parse(url.path()).map_err(|error| failure("name", url, error))
+}
+
+impl Store for S3 {
+    fn get(&self, url: BucketUrl) -> Pending<Option<Object>> {
+        let store = self.0.clone();
+        Box::pin(async move {
+            let found = match store.get(&key(&url)?).await {
+                Err(error) if is_absent(&error) => return Ok(None),
+                found => found.map_err(|error| failure("read", &url, error))?,
+            };
+            let version = Version(found.meta.e_tag.clone().unwrap_or_default());
+            let bytes = found.bytes().await.map_err(|error| failure("read", &url, error))?;
+            Ok(Some(Object { bytes, version }))
+        })
+    }
+
+    fn put(&self, url: BucketUrl, bytes: Bytes, condition: Condition) -> Pending<Version> {
+        let store = self.0.clone();
+        let mode = match condition {
+            Condition::Always => PutMode::Overwrite,
+            Condition::Absent => PutMode::Create,
+            Condition::Matches(Version(tag)) => {
+                PutMode::Update(UpdateVersion { e_tag: Some(tag), version: None })
+            }
+        };
+        Box::pin(async move {
+            match store.put_opts(&key(&url)?, bytes.into(), mode.into()).await {
+                Ok(put) => Ok(Version(put.e_tag.unwrap_or_default())),
+                Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => {
+                    Err(RemoteError::Conflict { url: url.to_string() })
+                }
+                Err(error) => Err(failure("write", &url, error)),
+            }
+        })
+    }
+
+    fn list(&self, folder: BucketUrl) -> Pending<Listing> {
+        let store = self.0.clone();
+        Box::pin(async move {
+            let found = store.list_with_delimiter(Some(&key(&folder)?)).await;
+            let found = found.map_err(|error| failure("list", &folder, error))?;
+            let name = |path: &Path| path.filename().map(str::to_owned);
+            Ok(Listing {
+                objects: found.objects.iter().filter_map(|it| name(&it.location)).collect(),
+                folders: found.common_prefixes.iter().filter_map(name).collect(),
+            })
+        })
+    }
+
+    fn delete(&self, folder: BucketUrl, names: Vec<String>) -> Pending<()> {
+        let store = self.0.clone();
+        Box::pin(async move {
+            let mut keys = Vec::new();
+            for name in &names {
+                keys.push(Ok(key(&folder.join(name))?));
+            }
+            let mut deleted = store.delete_stream(Box::pin(stream::iter(keys)));
+            while let Some(done) = deleted.next().await {
+                if let Some(error) = done.err().filter(|error| !is_absent(error)) {
+                    return Err(failure("delete in", &folder, error));
+                }
+            }
+            Ok(())
+        })
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Connector(Arc<HttpPool<HttpRequestBody>>);
+
+impl HttpConnector for Connector {
+    fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.clone()))
+    }
+}
+
+#[async_trait::async_trait]
+impl HttpService for Connector {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let response = self.0.send(request).await.map_err(|error| {
+            let kind = match error {
+                PoolError::Connect(_) => HttpErrorKind::Connect,
+                // A repeated conditional write fails, and the caller then reads the object again.
+                PoolError::Interrupted(_) => HttpErrorKind::Request,
+                PoolError::TimedOut => HttpErrorKind::Timeout,
+                PoolError::Url(_) | PoolError::TooLong => HttpErrorKind::Unknown,
+            };
+            HttpError::new(kind, error)
+        })?;
+        Ok(response.map(Into::into))
+    }
+}

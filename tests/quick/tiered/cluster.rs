@@ -1,0 +1,133 @@
+//! A tiered partition with three replicas.
+
+use std::fs;
+
+use harness::operators::nodes::Nodes;
+use harness::process::Running;
+use harness::raw::Raw;
+use harness::signal::Signal;
+use harness::tiered::*;
+use harness::wait::{PATIENCE, until};
+
+use super::{assert_refused, bucket, settings, url};
+
+fn start_peer(nodes: &mut Nodes, node: usize) {
+    let lag = "--set replica.lag.time.max.ms=3000";
+    nodes.start(
+        node,
+        &format!("--peers {} --listen {} {} {lag}", nodes.peers(), nodes.at(node), settings(nodes)),
+    );
+}
+
+fn three_peers() -> Nodes {
+    let mut nodes = Nodes::new();
+    (1..=3).for_each(|node| start_peer(&mut nodes, node));
+    (1..=3).for_each(|node| nodes.until_listening(node));
+    nodes.until_voters(3);
+    nodes
+}
+
+/// An idempotent producer, which follows the leader.
+fn produce(nodes: &Nodes, numbers: std::ops::Range<i64>) {
+    nodes.klog_with("produce t -X batch.size=800 -X linger.ms=5", lines(numbers).as_bytes()).text();
+}
+
+fn until_mostly_remote(nodes: &Nodes, node: usize) {
+    let folder = nodes.dir(node).join("t-0");
+    until("the replica deletes uploaded segments", || {
+        (1..=4).contains(&logs_below(&folder).len()).then_some(())
+    });
+}
+
+#[test]
+fn new_replica_copies_only_the_local_part() {
+    let mut nodes = three_peers();
+    nodes.klog(&format!("topics create t -r 1 {SMALL_TOPIC}")).text();
+    let first = nodes.leader();
+    let mut raw = Raw::connect(nodes.at(first));
+    raw.fill(0..400);
+    raw.until_local_start(380);
+    let second = first % 3 + 1;
+    nodes.klog(&format!("cluster move t --to {second}")).text();
+    assert_eq!(
+        until("the new replica leads", || Some(nodes.leader()).filter(|it| *it != first)),
+        second
+    );
+    nodes.until_logged(second, "the follower begins behind the records in the bucket");
+    let copied = logs_below(&nodes.dir(second).join("t-0"));
+    assert!(copied[0].ends_with("00000000000000000380.log") && copied.len() == 2, "{copied:?}");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..400));
+
+    // A node without the bucket gets no replica, and blocks further tiered topics.
+    nodes.stop(first);
+    nodes.start_peer(first);
+    nodes.until_listening(first);
+    until("the node is registered", || {
+        let refusal = nodes.klog("topics create u -c remote.storage.enable=true --dry-run").stderr;
+        refusal.contains(&format!("disabled in broker {first}")).then_some(())
+    });
+    assert_refused(&nodes, &format!("cluster move t --to {first}"), "lacks klog.remote.url");
+}
+
+#[test]
+fn kills_pauses_and_outages_lose_no_record() {
+    let mut nodes = three_peers();
+    nodes.klog(&format!("topics create t {SMALL_TOPIC}")).text();
+    produce(&nodes, 0..200);
+    (1..=3).for_each(|node| until_mostly_remote(&nodes, node));
+
+    // The killed replica misses more than its leader keeps.
+    let killed = nodes.leader();
+    nodes.kill(killed);
+    produce(&nodes, 200..400);
+    until_mostly_remote(&nodes, nodes.leader());
+    start_peer(&mut nodes, killed);
+    nodes.until_listening(killed);
+    nodes.until_logged(killed, "the follower begins behind the records in the bucket");
+    nodes.until_healthy();
+
+    // A leader with waiting uploads is paused, and replaced during an outage.
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    produce(&nodes, 400..600);
+    let (paused, servers) = (nodes.leader(), nodes.peers());
+    let other = paused % 3 + 1;
+    let mut consume = harness::kcat::command(&servers);
+    consume.args([
+        "-C",
+        "-t",
+        "t",
+        "-p",
+        "0",
+        "-o",
+        "0",
+        "-c",
+        "800",
+        "-X",
+        "auto.offset.reset=error",
+    ]);
+    let consumer = Running::start(&mut consume, b"");
+    nodes.signal(paused, Signal::STOP);
+    let mut raw = Raw::connect(nodes.at(other));
+    let leader = until("another replica leads", || {
+        let leader = raw.describe("t").partitions[0].leader_id;
+        (leader > 0 && leader as usize != paused).then_some(leader as usize)
+    });
+    fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
+    until_mostly_remote(&nodes, leader);
+    nodes.signal(paused, Signal::CONT);
+    produce(&nodes, 600..800);
+    nodes.until_healthy();
+    assert_eq!(consumer.finish(PATIENCE).text(), lines(0..800));
+    (1..=3).for_each(|node| until_mostly_remote(&nodes, node));
+
+    until("each object belongs to the manifest", || {
+        let listed =
+            nodes.klog_alone(&format!("dump-segment --format json {}", url(&nodes))).text();
+        let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
+        (listed["segments"] == logs_below(&bucket(&nodes)).len()).then_some(())
+    });
+    nodes.klog_alone(&format!("dump-segment --verify {}", url(&nodes))).text();
+    nodes.klog("topics trim t --before 300 --yes").text();
+    nodes.kill(nodes.leader());
+    assert_eq!(nodes.klog("consume t -e").text(), lines(300..800));
+}

@@ -1,0 +1,115 @@
+//! A store that is away, and objects that are damaged or lost.
+
+use std::fs;
+
+use harness::tiered::*;
+use harness::wait::until;
+use klog::base::ErrorCode;
+
+use super::{bucket, start, url, with_records};
+
+#[test]
+fn outage_keeps_local_segments_and_offsets() {
+    let (mut nodes, _) = with_records(100);
+    nodes.kill(1);
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    let mut raw = start(&mut nodes, 1, "");
+    raw.fill(100..200);
+    nodes.until_logged(1, "does not exist");
+    assert_eq!(raw.fetch_from(0, 700), Ok(Vec::new()));
+    assert_eq!(raw.offset_at(EARLIEST), Err(ErrorCode::KafkaStorageError));
+    assert_eq!(raw.offset_at(FIRST_MS), Err(ErrorCode::KafkaStorageError));
+    assert_eq!(raw.offset_at(EARLIEST_LOCAL), Ok(80));
+    assert_eq!(raw.fetch_from(80, 0).unwrap().len(), 120);
+    fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
+    raw.until_local_start(180);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..200));
+}
+
+/// As after a mistake in `klog.remote.url`, or with a disk that is not mounted.
+#[test]
+fn empty_bucket_is_no_reason_to_skip_records() {
+    let (mut nodes, _) = with_records(100);
+    nodes.kill(1);
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    fs::create_dir(bucket(&nodes)).unwrap();
+    let mut raw = start(&mut nodes, 1, "");
+    nodes.until_logged(1, "partition.json is missing");
+    raw.fill(100..150);
+    assert_eq!(
+        until("the fetch fails", || raw.fetch_from(0, 5000).err()),
+        ErrorCode::KafkaStorageError
+    );
+    assert_eq!(raw.offset_at(EARLIEST_LOCAL), Ok(80));
+    assert!(nodes.log(1).contains("klog topics trim t -p 0 --before 80"), "{}", nodes.log(1));
+    nodes.klog("topics trim t -p 0 --before 80 --yes --timeout 2s").text();
+    raw.until_local_start(130);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(80..150));
+}
+
+#[test]
+fn damaged_object_is_reported_and_never_served() {
+    let (mut nodes, _) = with_records(100);
+    nodes.kill(1);
+    let blocks = logs_below(&bucket(&nodes));
+    let change = |path: &std::path::Path, at: usize| {
+        let mut bytes = fs::read(path).unwrap();
+        bytes[at] ^= 1;
+        fs::write(path, bytes).unwrap();
+    };
+    // A batch's own checksum does not cover its offset.
+    change(&blocks[1], 7);
+    change(&blocks[3].with_file_name("index.json"), 20);
+    fs::remove_file(&blocks[5]).unwrap();
+    let verified =
+        nodes.klog_alone(&format!("dump-segment --verify --format plain {}", url(&nodes)));
+    let found = String::from_utf8(verified.stdout).unwrap();
+    let found = Vec::from_iter(
+        found.lines().map(|line| line.split('\t').skip(1).take(2).collect::<Vec<_>>()),
+    );
+    assert_eq!(found, [["damaged", "10"], ["damaged", "30"], ["missing", "50"]]);
+    assert!(
+        !verified.ok && !nodes.klog_alone(&format!("dump-segment --records {}", url(&nodes))).ok
+    );
+
+    let mut raw = start(&mut nodes, 1, "");
+    for offset in (0..80).step_by(10) {
+        let fetched = until("the fetch has an outcome", || {
+            Some(raw.fetch_from(offset, 5000).map(|all| all.first().cloned()))
+                .filter(|it| *it != Ok(None))
+        });
+        match offset {
+            10 | 30 | 50 => assert_eq!(fetched, Err(ErrorCode::KafkaStorageError)),
+            _ => assert_eq!(fetched, Ok(Some((offset, value(offset))))),
+        }
+    }
+    nodes.until_logged(1, &format!("{} is damaged", blocks[1].display()));
+}
+
+#[test]
+fn bad_settings_are_refused_with_their_reason() {
+    let nodes = harness::operators::nodes::Nodes::new();
+    let refusal = |line: &str| {
+        let mut command = harness::checkout::klog();
+        command.env_clear().current_dir(nodes.path("")).args(line.split(' '));
+        let finished = harness::process::run(&mut command, b"", harness::wait::PATIENCE);
+        assert!(!finished.ok, "{line}");
+        finished.stderr
+    };
+    let local = "--set klog.remote.endpoint=http://127.0.0.1:1";
+    let serve = format!("serve --listen {} {local} --set klog.remote", nodes.at(1));
+    for (line, reason) in [
+        (format!("{serve}.url=bucket"), "s3://BUCKET/PREFIX"),
+        (format!("{serve}.url=s3://b/../c"), "no `..`"),
+        (format!("{serve}.url=s3://b"), "there are no credentials"),
+        (format!("{serve}.access.key.id=a"), "needs klog.remote.secret.access.key"),
+        (format!("dump-segment s3://b {local}"), "there are no credentials"),
+        (format!("dump-segment s3://b {local} --set log.dirs=x"), "is none of"),
+        ("dump-segment file:///no/such/folder".to_owned(), "does not exist"),
+        (format!("dump-segment file://{}", nodes.path("").display()), "has no tiered topics"),
+        ("dump-segment --repair --in-place s3://b".to_owned(), "only on files"),
+    ] {
+        let said = refusal(&line);
+        assert!(said.contains(reason), "{line}: {said}");
+    }
+}
