@@ -13,6 +13,7 @@ use super::start_error::StartError;
 use crate::api::Node;
 use crate::base::{LeaderEpoch, TopicId, millis};
 use crate::config::{BrokerConfig, Topology};
+use crate::meta::records::topics::PartitionRecord;
 use crate::meta::{Command, ConfigResource, Image};
 use crate::partition::Tiering;
 use crate::remote::catalog::{
@@ -29,8 +30,16 @@ pub fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartE
     Ok(url.map(|url| RemoteFolder::open(url, &config.remote)).transpose()?)
 }
 
-/// Creates the folder that serves as the bucket. Once topics rely on it, its absence is an outage.
-pub fn create_folder(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
+/// Refuses to host tiered partitions without a bucket. Creates the folder that serves as the bucket,
+/// until topics rely on it: its absence is an outage then.
+pub fn prepare(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
+    let tiered =
+        image.tiered_topics().filter(|it| config.remote.url.is_none() && !it.is_discarded());
+    let mut topics = tiered.filter_map(|it| image.topic_by_id(it.id));
+    let is_here = |partition: &PartitionRecord| partition.replicas.contains(&config.node_id);
+    if let Some(topic) = topics.find(|topic| topic.partitions.iter().any(is_here)) {
+        return Err(StartError::NoBucket(topic.name.clone()));
+    }
     let url = config.remote.url.as_ref().filter(|url| url.bucket().is_none());
     let Some(url) = url.filter(|_| image.tiered_topics().next().is_none()) else { return Ok(()) };
     let created = std::fs::create_dir_all(format!("/{}", url.path()));
@@ -128,7 +137,7 @@ impl Catalog {
             let document = match image.topic_by_id(entry.id) {
                 Some(topic) if !entry.is_discarded() => {
                     let configs = image.configs(&ConfigResource::topic(topic.name.as_str()));
-                    let replicas = |it: &crate::meta::records::topics::PartitionRecord| {
+                    let replicas = |it: &PartitionRecord| {
                         it.replicas.len().saturating_sub(it.adding_replicas.len())
                     };
                     TopicDocument {

@@ -130,7 +130,7 @@ impl Broker {
             this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
         stored_configs::check_protections(&node).inspect_err(|_| this.abandon())?;
-        catalog::create_folder(&node.config, &node.image()).inspect_err(|_| this.abandon())?;
+        catalog::prepare(&node.config, &node.image()).inspect_err(|_| this.abandon())?;
         open_partitions(&node).await;
         background::start(&node);
         catalog::start(&node);

@@ -88,6 +88,10 @@ pub enum StartError {
     /// The settings of the bucket are not usable.
     #[error(transparent)]
     Bucket(#[from] crate::remote::RemoteError),
+    #[error(
+        "this node has replicas of the tiered topic {0}, and needs klog.remote.url to read their older records"
+    )]
+    NoBucket(crate::base::TopicName),
     #[error("cannot start the threads for tiered storage")]
     Threads(#[source] std::io::Error),
     /// The disk failed.

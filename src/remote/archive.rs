@@ -11,6 +11,7 @@ use std::sync::Arc;
 use super::catalog::TopicDocument;
 use super::folder::document;
 use super::manifest::{MANIFEST, PAGE, is_own_name, new_name};
+use super::segment::write_filler;
 use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex, Version};
 use crate::base::{LeaderEpoch, Millis, Offset};
 use crate::os::Os;
@@ -55,6 +56,8 @@ pub struct LocalLog {
     pub awaits_bucket: bool,
     /// The log has given records up because a manifest named them.
     pub relies_on_bucket: bool,
+    /// The operator deletes all records below `start`, so a lost manifest does no harm.
+    pub gives_up_bucket: bool,
     /// The folder of the topic that a restored topic continues, and the number of the partition.
     pub source: Option<(String, i32)>,
 }
@@ -135,7 +138,6 @@ impl Archive {
                 return self.manifest();
             }
             Some((manifest, version)) => (manifest, Condition::Matches(version)),
-            None if local.relies_on_bucket => return Err(Manifest::missing(&self.folder)),
             None => (self.first_manifest(local).await?, Condition::Absent),
         };
         let strays = manifest.strays.len();
@@ -144,6 +146,21 @@ impl Archive {
             let offsets = (local.start, end.max(local.start));
             let common = self.pages.common_end(&manifest, offsets, &local.epochs).await?;
             self.cut(&mut manifest, common.get()).await?;
+        }
+        let lost = manifest.end()..local.start;
+        if !lost.is_empty()
+            && !local.relies_on_bucket
+            && let Some(last) = manifest.entries.last()
+        {
+            // The disk has lost the end of the log, and the log continues at its old end offset.
+            let filler = write_filler(&self.folder, &self.os, &lost, last.newest_ms).await?;
+            tracing::error!(
+                "the records from offset {} to {} are neither on this disk nor in {}; consumers skip them",
+                lost.start,
+                lost.end,
+                self.folder.url()
+            );
+            manifest.push(filler);
         }
         let manifest = self.write(manifest, condition).await?;
         if let Some((first, last)) = manifest.strays.get(strays).zip(manifest.strays.last()) {
@@ -159,7 +176,16 @@ impl Archive {
 
     /// The manifest of a new partition, or that of a restored one.
     async fn first_manifest(&mut self, local: &LocalLog) -> Result<Manifest, RemoteError> {
-        let empty = Manifest { start: local.start.get(), ..Manifest::default() };
+        if !local.gives_up_bucket && local.relies_on_bucket {
+            return Err(Manifest::missing(&self.folder));
+        }
+        if !local.gives_up_bucket && (local.awaits_bucket || local.start > Offset::ZERO) {
+            // Fails if there are segments: a new manifest would make orphans of them.
+            Manifest::of_partition(&self.folder).await?;
+        }
+        // Followers may remember the revision of a lost manifest.
+        let revision = self.os.clock.now().0.unsigned_abs();
+        let empty = Manifest { start: local.start.get(), revision, ..Manifest::default() };
         let Some((topic, number)) = local.source.as_ref().filter(|_| local.awaits_bucket) else {
             return Ok(empty);
         };
@@ -177,7 +203,7 @@ impl Archive {
             let open = index.open.iter().filter(|(_, first)| *first < end);
             manifest.torn.extend(open.map(|(producer, first)| (*producer, *first, end - 1)));
         }
-        Ok(Manifest { revision: 0, known_end: end, strays: Vec::new(), ..manifest })
+        Ok(Manifest { revision, known_end: end, strays: Vec::new(), ..manifest })
     }
 
     /// Makes strays of the records from `end` on.
@@ -207,7 +233,8 @@ impl Archive {
         mut manifest: Manifest,
         mut condition: Condition,
     ) -> Result<Arc<Manifest>, RemoteError> {
-        (manifest.leader_epoch, manifest.revision) = (self.epoch.get(), manifest.revision + 1);
+        (manifest.leader_epoch, manifest.revision) =
+            (self.epoch.get(), manifest.revision.saturating_add(1));
         if self.has(Sabotage::Unconditional) {
             condition = Condition::Always;
         }
@@ -255,9 +282,7 @@ impl Archive {
             return self.manifest();
         }
         manifest.known_end = known_end.get();
-        manifest.bytes = manifest.bytes.saturating_add(segment.bytes);
-        manifest.segments = manifest.segments.saturating_add(1);
-        manifest.entries.push(segment);
+        manifest.push(segment);
         let pages = manifest.entries.iter().rposition(|entry| entry.is_page).map_or(0, |at| at + 1);
         if manifest.entries.len() - pages >= 2 * self.rules.page_entries {
             let old = pages..pages + self.rules.page_entries;
@@ -393,6 +418,12 @@ impl Archive {
 }
 
 impl Manifest {
+    fn push(&mut self, segment: Entry) {
+        self.bytes = self.bytes.saturating_add(segment.bytes);
+        self.segments = self.segments.saturating_add(1);
+        self.entries.push(segment);
+    }
+
     fn remove_from_totals(&mut self, segment: &Entry) {
         self.bytes = self.bytes.saturating_sub(segment.bytes);
         self.segments = self.segments.saturating_sub(1);

@@ -14,10 +14,12 @@ use serde::{Deserialize, Serialize};
 use super::folder::document;
 use super::manifest::new_name;
 use super::{Entry, RemoteError, RemoteFolder, blocking};
+use crate::base::Offset;
 use crate::log::file_names::LOG_SUFFIX;
 use crate::log::{Upload, file_name, snapshot_entries};
 use crate::os::{FileSlice, Os};
-use crate::record::{BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
+use crate::record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
+use crate::record::{Attributes, BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
 
 /// A block is smaller, or has one batch.
 pub const BLOCK_BYTES: usize = 4 << 20;
@@ -212,5 +214,49 @@ pub async fn write_segment<F: Future<Output = Result<(), RemoteError>>>(
         has_snapshot: upload.snapshot.is_some(),
         is_page: false,
         source: None,
+    })
+}
+
+/// Writes a segment for offsets whose records are lost. Its only batch is empty, as after a
+/// compaction, and moves consumers past them.
+pub(super) async fn write_filler(
+    partition: &RemoteFolder,
+    os: &Os,
+    offsets: &Range<Offset>,
+    newest_ms: i64,
+) -> Result<Entry, RemoteError> {
+    let (base, end) = (offsets.start.get(), offsets.end.get());
+    let mut header = BatchHeader {
+        base_offset: end - 1,
+        batch_length: (HEADER_LEN - LOG_OVERHEAD) as i32,
+        partition_leader_epoch: -1,
+        magic: 2,
+        crc: 0,
+        attributes: Attributes(0),
+        last_offset_delta: 0,
+        base_timestamp: -1,
+        max_timestamp: -1,
+        producer_id: -1,
+        producer_epoch: -1,
+        base_sequence: -1,
+        record_count: 0,
+    };
+    header.crc = crc32c::crc32c(&header.to_bytes()[ATTRIBUTES_AT..]);
+    let (bytes, name) =
+        (Bytes::copy_from_slice(&header.to_bytes()), new_name(base, os.random_id()));
+    let crc32c = crc32c::crc32c(&bytes);
+    let block = BlockInfo { base, end, bytes: HEADER_LEN as u32, crc32c, max_timestamp: -1 };
+    let index = SegmentIndex { name: name.clone(), blocks: vec![block], ..SegmentIndex::default() };
+    let folder = partition.join(&name);
+    folder.put(&block.name(), bytes).await?;
+    folder.put(INDEX, document(&index)).await?;
+    Ok(Entry {
+        name,
+        base,
+        end,
+        bytes: HEADER_LEN as u64,
+        max_timestamp: -1,
+        newest_ms,
+        ..Entry::default()
     })
 }

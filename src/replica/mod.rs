@@ -112,8 +112,9 @@ impl Replica {
         log.is_tiered()
             && log.end() == Offset::ZERO
             && self.leader().is_some_and(|leader| {
-                let is_new =
-                    leader.epoch() == LeaderEpoch::ZERO && log.config().tiering.source.is_none();
+                let is_new = leader.epoch() == LeaderEpoch::ZERO
+                    && !self.is_doubted
+                    && log.config().tiering.source.is_none();
                 !is_new && log.bucket_opened_in() != Some(leader.epoch())
             })
     }

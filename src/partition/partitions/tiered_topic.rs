@@ -5,6 +5,7 @@
 //! could not begin behind them.
 
 use super::{Partitions, Slot};
+use crate::base::TopicPartition;
 use crate::config::TopicConfig;
 use crate::meta::{Image, Topic};
 
@@ -37,6 +38,9 @@ impl Partitions {
         tracing::error!(
             "the replica of {name}-{at} is offline: the topic has remote.storage.enable=true, and {why}. `klog cluster move {name}:{at} --to BROKERS`, without broker {own}, moves it"
         );
-        Slot::Offline(None)
+        // A folder that no partition claims would be renamed as a stray.
+        let id = TopicPartition::new(name, at as i32);
+        let found = id.and_then(|id| self.found_folders.lock().remove(&id)).unwrap_or_default();
+        Slot::Offline(found.iter().find(|(_, id)| *id == Some(topic.id)).map(|(dir, _)| *dir))
     }
 }

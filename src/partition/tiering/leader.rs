@@ -85,11 +85,8 @@ impl TieredReplica {
         }
         self.tiering.check_store().await?;
         let _permit = self.tiering.manifest_requests.acquire().await;
-        let mut local = self.local_log(epoch)?;
-        local.relies_on_bucket &= !gives_up_bucket;
+        let local = LocalLog { gives_up_bucket, ..self.local_log(epoch)? };
         let manifest = archive.open(&local).await?;
-        // The manifest may be a new one, whose revisions begin again.
-        self.tier.manifest.lock().take();
         self.publish(manifest.clone());
         let (end, now) = (manifest.end(), self.tiering.os.clock.now());
         self.with_log(|replica| {
@@ -122,6 +119,7 @@ impl TieredReplica {
                 epochs: log.epochs().to_vec(),
                 awaits_bucket: replica.awaits_bucket(),
                 relies_on_bucket: log.relies_on_bucket(),
+                gives_up_bucket: false,
                 source: log.config().tiering.source.clone().map(|source| (source, number)),
             }))
         });
@@ -231,6 +229,10 @@ impl TieredReplica {
 
     async fn delete_garbage(&self, epoch: LeaderEpoch, sweeps: bool) -> Result<(), RemoteError> {
         let mut archive = self.open(epoch, false).await?;
+        // An outdated manifest does not name the segments that would close its gap.
+        if archive.manifest()?.end() < self.partition.log().start() {
+            return Ok(());
+        }
         if sweeps {
             archive.suspect_orphans();
         }

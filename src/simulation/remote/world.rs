@@ -19,9 +19,9 @@ use crate::simulation::log::batches;
 use crate::simulation::report::{Report, Simulated, observe};
 use crate::simulation::{Counts, Finding, Trace};
 
-const STEPS: usize = 5000;
-/// Without faults, so many steps upload and sweep everything.
-const CALM_STEPS: usize = 3000;
+const STEPS: usize = 3000;
+/// Without faults, so many hundred steps upload and sweep everything.
+const CALM_ROUNDS: usize = 30;
 const STEP_MS: i64 = 50;
 const BEGIN_MS: i64 = 1_700_000_000_000;
 
@@ -271,10 +271,21 @@ impl World {
         for mut late in std::mem::take(&mut self.delayed) {
             self.apply(&mut late)?;
         }
-        for _ in 0..CALM_STEPS {
-            self.serve(false)?;
-            self.run_tasks()?;
+        let mut outcome = Ok(());
+        for _ in 0..CALM_ROUNDS {
+            for _ in 0..100 {
+                self.serve(false)?;
+                self.run_tasks()?;
+            }
+            outcome = self.check_end();
+            if outcome.is_ok() {
+                break;
+            }
         }
+        outcome
+    }
+
+    fn check_end(&self) -> Result<(), Finding> {
         let (manifest, log) = (&self.checker.manifest, self.replicas[self.leader].log.borrow());
         let next = log.next_upload(manifest.end(), self.shared.now.get());
         if !matches!(next.map(|next| next.data()), Ok(Some(None))) {

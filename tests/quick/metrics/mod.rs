@@ -1,7 +1,7 @@
 //! Tests of `/metrics` and `/healthz`, with a broker in this process and real sockets.
 
 mod bounds;
-mod http;
+pub mod http;
 mod kafka;
 mod load;
 mod node;

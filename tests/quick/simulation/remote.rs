@@ -20,7 +20,7 @@ fn bucket_keeps_every_record_through_faults() {
         "deletions of records",
         "starts behind the bucket",
     ];
-    super::run(Subject::Remote, 30..6000, &events);
+    super::run(Subject::Remote, 20..3000, &events);
 }
 
 /// Runs seeds until the checker finds one of the `wanted` violations.

@@ -9,10 +9,10 @@ use harness::signal::Signal;
 use harness::tiered::*;
 use harness::wait::{PATIENCE, until};
 
-use super::{assert_refused, bucket, settings, url};
+use super::{assert_refused, bucket, settings, start, url};
 
 fn start_peer(nodes: &mut Nodes, node: usize) {
-    let lag = "--set replica.lag.time.max.ms=3000";
+    let lag = "--set broker.session.timeout.ms=6000";
     nodes.start(
         node,
         &format!("--peers {} --listen {} {} {lag}", nodes.peers(), nodes.at(node), settings(nodes)),
@@ -89,22 +89,10 @@ fn kills_pauses_and_outages_lose_no_record() {
     // A leader with waiting uploads is paused, and replaced during an outage.
     fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
     produce(&nodes, 400..600);
-    let (paused, servers) = (nodes.leader(), nodes.peers());
+    let paused = nodes.leader();
     let other = paused % 3 + 1;
-    let mut consume = harness::kcat::command(&servers);
-    consume.args([
-        "-C",
-        "-t",
-        "t",
-        "-p",
-        "0",
-        "-o",
-        "0",
-        "-c",
-        "800",
-        "-X",
-        "auto.offset.reset=error",
-    ]);
+    let mut consume = harness::kcat::command(nodes.at(other));
+    consume.args(["-C", "-t", "t", "-p", "0", "-o", "0", "-u", "-X", "auto.offset.reset=error"]);
     let consumer = Running::start(&mut consume, b"");
     nodes.signal(paused, Signal::STOP);
     let mut raw = Raw::connect(nodes.at(other));
@@ -117,7 +105,9 @@ fn kills_pauses_and_outages_lose_no_record() {
     nodes.signal(paused, Signal::CONT);
     produce(&nodes, 600..800);
     nodes.until_healthy();
-    assert_eq!(consumer.finish(PATIENCE).text(), lines(0..800));
+    consumer.wait_for_lines(800, PATIENCE);
+    assert!(consumer.lines().iter().eq(lines(0..800).lines()));
+    drop(consumer);
     (1..=3).for_each(|node| until_mostly_remote(&nodes, node));
 
     until("each object belongs to the manifest", || {
@@ -130,4 +120,14 @@ fn kills_pauses_and_outages_lose_no_record() {
     nodes.klog("topics trim t --before 300 --yes").text();
     nodes.kill(nodes.leader());
     assert_eq!(nodes.klog("consume t -e").text(), lines(300..800));
+
+    // The last records have a leader epoch that clients of the new cluster must not see.
+    nodes.running().into_iter().for_each(|node| nodes.wipe(node));
+    let mut raw = start(&mut nodes, 4, "");
+    let restored = nodes.json(&format!("topics restore --all --from {}", url(&nodes))).remove(0);
+    let end = restored["partitions"][0]["end"].as_i64().unwrap();
+    assert!(end > 750, "{restored}");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(300..end));
+    let newest = raw.list("t", LARGEST_TIMESTAMP, -1);
+    assert!(newest.offset >= 600 && newest.leader_epoch == 0, "{newest:?}");
 }

@@ -1,6 +1,8 @@
 //! A store that is away, and objects that are damaged or lost.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
 
 use harness::tiered::*;
 use harness::wait::until;
@@ -45,6 +47,68 @@ fn empty_bucket_is_no_reason_to_skip_records() {
     nodes.klog("topics trim t -p 0 --before 80 --yes --timeout 2s").text();
     raw.until_local_start(130);
     assert_eq!(nodes.klog("consume t -e").text(), lines(80..150));
+}
+
+#[test]
+fn lost_folder_keeps_the_records_in_the_bucket() {
+    // The log continues at the end in its checkpoint.
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    fs::remove_dir_all(nodes.dir(1).join("t-0")).unwrap();
+    let mut raw = start(&mut nodes, 1, "");
+    nodes.until_logged(1, "from offset 90 to 100 are neither on this disk nor in");
+    raw.fill(100..150);
+    raw.until_local_start(130);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..90) + &lines(100..150));
+    nodes.klog_alone(&format!("dump-segment --verify --deep {}", url(&nodes))).text();
+
+    // Without a checkpoint, it continues at the end of the bucket.
+    nodes.stop(1);
+    fs::remove_dir_all(nodes.dir(1).join("t-0")).unwrap();
+    for checkpoint in ["recovery-point-offset-checkpoint", "log-start-offset-checkpoint"] {
+        fs::remove_file(nodes.dir(1).join(checkpoint)).unwrap();
+    }
+    start(&mut nodes, 1, "").fill(140..160);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..90) + &lines(100..160));
+}
+
+/// One server on loopback plays the cloud's metadata service and a bucket that refuses everything.
+#[test]
+fn role_of_the_machine_is_used_only_on_request() {
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (address, (heard, requests)) = (server.local_addr().unwrap(), std::sync::mpsc::channel());
+    std::thread::spawn(move || {
+        for mut stream in server.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head = Vec::from_iter(lines.take_while(|line| !line.is_empty())).join("\n");
+            let keys = r#"{"AccessKeyId":"ROLEKEY","SecretAccessKey":"s","Token":"t","Expiration":"2999-01-01T00:00:00Z"}"#;
+            let (status, body) = match head.split(' ').nth(1).unwrap_or_default() {
+                path if path.ends_with("/security-credentials/role") => (200, keys),
+                path if path.starts_with("/latest/") => (200, "role"),
+                _ => (403, "<Error><Code>AccessDenied</Code><Message>no</Message></Error>"),
+            };
+            heard.send(head).unwrap();
+            let length = body.len();
+            write!(
+                stream,
+                "HTTP/1.1 {status} X\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}"
+            )
+            .unwrap();
+        }
+    });
+    let dump = |options: &[&str]| {
+        let mut command = harness::checkout::klog();
+        command.env_clear().args(["dump-segment", "s3://b/klog"]).args(options);
+        for variable in ["AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT"] {
+            command.env(variable, format!("http://{address}"));
+        }
+        harness::process::run(&mut command, b"", harness::wait::PATIENCE).stderr
+    };
+    assert!(dump(&[]).contains("there are no credentials"));
+    assert_eq!(requests.try_iter().count(), 0);
+    let said = dump(&["--set", "klog.remote.machine.role=true"]);
+    assert!(said.contains("cannot list s3://b/klog: AccessDenied: no"), "{said}");
+    assert!(requests.try_iter().last().unwrap().contains("Credential=ROLEKEY/"));
 }
 
 #[test]

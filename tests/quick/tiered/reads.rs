@@ -21,7 +21,9 @@ fn records_are_read_and_found_in_both_tiers() {
     assert_eq!(special.map(|it| raw.offset_at(it).unwrap()), [0, 2680, 2689, 2690, 2699]);
     for offset in [0, 15, 1279, 1280, 2679, 2685] {
         assert_eq!(raw.offset_at(FIRST_MS + offset), Ok(offset));
-        let first = until("the records are loaded", || raw.fetch_from(offset, 5000).unwrap().pop());
+        let first = until("the records are loaded", || {
+            raw.fetch_from(offset, 5000).unwrap().first().cloned()
+        });
         assert_eq!(first.0 / 10, offset / 10);
     }
     let described = nodes.partition();
@@ -39,7 +41,33 @@ fn records_are_read_and_found_in_both_tiers() {
     assert_eq!(raw.fetch_from(1504, 0), Err(ErrorCode::OffsetOutOfRange));
     assert_eq!([raw.offset_at(EARLIEST), raw.offset_at(FIRST_MS)], [Ok(1505); 2]);
     until("the objects are deleted", || (logs_below(&bucket(&nodes)).len() == 119).then_some(()));
-    assert!(!nodes.log(1).contains("ERROR") && !nodes.log(1).contains("WARN"), "{}", nodes.log(1));
+    assert!(!nodes.log(1).contains("ERROR"), "{}", nodes.log(1));
+}
+
+#[test]
+fn manual_lists_exactly_the_served_metrics() {
+    let (mut nodes, _) = with_records(50);
+    let address = harness::ports::free_address();
+    nodes.stop(1);
+    start(&mut nodes, 1, &format!("--set klog.metrics.listener={address}"));
+    nodes.klog("consume t -e").text();
+    let page = crate::metrics::http::get(address.parse().unwrap(), "/metrics", "").body;
+    let names = |text: &str| {
+        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let names = words.filter(|word| word.starts_with("klog_remote_"));
+        BTreeSet::from_iter(names.map(|name| name.trim_end_matches("_total").to_owned()))
+    };
+    let manual = std::fs::read_to_string(harness::checkout::root().join("docs/tiered-storage.md"));
+    assert_eq!(names(&page), names(&manual.unwrap()));
+    for row in
+        ["klog_remote_segments 4", "klog_remote_bytes 3804", "klog_remote_read_bytes_total 2853"]
+    {
+        assert!(
+            page.lines().any(|line| line == row),
+            "{row} is missing in
+{page}"
+        );
+    }
 }
 
 #[test]

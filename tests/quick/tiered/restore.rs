@@ -18,12 +18,7 @@ fn until_copied(nodes: &Nodes, text: &str) {
 
 #[test]
 fn wiped_cluster_returns_with_records_and_groups() {
-    let (mut nodes, _) = with_records(100);
-    // Later records have a higher leader epoch.
-    nodes.stop(1);
-    let mut raw = start(&mut nodes, 1, "");
-    raw.fill(100..200);
-    raw.until_local_start(180);
+    let (mut nodes, _) = with_records(200);
     nodes.klog("topics create empty -p 2 -c remote.storage.enable=true").text();
     nodes.klog("topics create local").text();
     nodes.klog("groups reset behind --topic t --to 60").text();

@@ -41,10 +41,7 @@ fn contradicting_configs_are_refused() {
     // Without its bucket, the node would hide records.
     nodes.stop(1);
     nodes.start(1, &format!("--listen {}", nodes.at(1)));
-    nodes.until_listening(1);
-    nodes.until_logged(1, "needs klog.remote.url");
-    assert_refused(&nodes, "topics create u -c remote.storage.enable=true", "set klog.remote.url");
-    nodes.stop(1);
+    assert!(nodes.refusal(1).contains("needs klog.remote.url"));
     start(&mut nodes, 1, "");
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..50));
 }

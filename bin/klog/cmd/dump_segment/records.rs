@@ -8,7 +8,7 @@ use klog::forensics::{
     BatchVisibility, FileKind, PartitionDir, ReadAheadOptions, ScanItem, ScannedBatch, SegmentFile,
     SegmentReader, Segments, StopAt, TxnOutcomeReader,
 };
-use klog::os::{Disk, Os};
+use klog::os::Disk;
 use klog::record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
 
 use super::args::Isolation;

@@ -21,7 +21,8 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
         format!("`klog dump-segment --verify {}` shows the damage and how to repair it", quoted(at))
     };
     let hint = match &error {
-StartError::Bucket(_) | StartError::Threads(_) => return error.into(),
+StartError::NoBucket(_) => Some("set klog.remote.url to the value of the last start".into()),
+StartError::Bucket(_) | StartError::Threads(_) => None,
         StartError::Bind(error) if is_taken(error) => {
             Some("--listen 127.0.0.1:0 selects a free port".into())
         }

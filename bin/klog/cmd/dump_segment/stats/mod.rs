@@ -9,7 +9,7 @@ use klog::base::{in_parallel, threads_each};
 use klog::forensics::{
     ScanItem, SegmentFile, SegmentReader, Segments, Stats, StopAt, header_mismatch,
 };
-use klog::os::{Disk, Os};
+use klog::os::Disk;
 
 use log_stats::{LogStats, Segment};
 
