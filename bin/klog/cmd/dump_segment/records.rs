@@ -8,7 +8,7 @@ use klog::forensics::{
     BatchVisibility, FileKind, PartitionDir, ReadAheadOptions, ScanItem, ScannedBatch, SegmentFile,
     SegmentReader, Segments, StopAt, TxnOutcomeReader,
 };
-use klog::os::{Disk, Os};
+use klog::os::Disk;
 use klog::record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
 
 use super::args::Isolation;
@@ -23,7 +23,7 @@ use crate::output::Progress;
 use crate::record::RecordView;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
-    let os = Os::real();
+    let os = args.os();
     let sources = sources::log_sources(&*os.disk, &args.paths, &args.filters)?;
     let mut reading = RecordDump {
         args,
