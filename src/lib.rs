@@ -121,8 +121,14 @@ pub mod quota;
 pub mod raft;
 #[doc(hidden)]
 pub mod record;
+#[cfg(feature = "schemas")]
+#[doc(hidden)]
+pub mod registry;
 #[doc(hidden)]
 pub mod replica;
+#[cfg(feature = "schemas")]
+#[doc(hidden)]
+pub mod schema;
 #[doc(hidden)]
 pub mod share;
 #[doc(hidden)]

@@ -11,8 +11,8 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
     acls, apply, cluster, completions, consume, doctor, dump_segment, export, groups, help, init,
-    man, mirror, perf_test, produce, profiles, quotas, serve, simulate, tokens, top, topics,
-    transactions, users,
+    man, mirror, perf_test, produce, profiles, quotas, schemas, serve, simulate, tokens, top,
+    topics, transactions, users,
 };
 use crate::exit::{self, Hint as _, Kind, usage};
 use crate::logging::{self, Color, LogArgs, set_color};
@@ -55,6 +55,7 @@ enum Command {
     Topics(topics::Args),
     Groups(groups::Args),
     Transactions(transactions::Args),
+    Schemas(schemas::Args),
     Acls(acls::Args),
     Cluster(cluster::Args),
     Users(users::Args),
@@ -100,6 +101,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Topics(args) => topics::run(args, &cli.log),
         Command::Groups(args) => groups::run(args, &cli.log),
         Command::Transactions(args) => transactions::run(args, &cli.log),
+        Command::Schemas(args) => schemas::run(args, &cli.log),
         Command::Acls(args) => acls::run(args, &cli.log),
         Command::Cluster(args) => cluster::run(args, &cli.log),
         Command::Tokens(args) => tokens::run(args, &cli.log),

@@ -10,6 +10,7 @@ use klog::client::{
     Client, ClientConfig, ClientError, ConnectionError, ConsumeError, ProduceError, PropertyError,
     Role, TransactionError, parse_properties, shared_properties,
 };
+use klog::registry::client::{Settings, is_property, is_supported, tls_property};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
@@ -29,6 +30,8 @@ static BOOTSTRAP: OnceLock<Vec<String>> = OnceLock::new();
 /// Client properties: those of the file first, then -X, then the other options.
 pub struct Properties {
     entries: Vec<(String, String)>,
+    /// Those for a schema registry.
+    registry: Vec<(String, String)>,
 }
 
 impl Properties {
@@ -42,6 +45,7 @@ impl Properties {
             (None, Some(name)) => Some(profile::file(name)?),
             _ => None,
         };
+        let mut registry = Vec::new();
         let mut entries = match args.command_config.as_ref().or(profile.as_ref()) {
             None => Vec::new(),
             Some(path) => {
@@ -51,12 +55,18 @@ impl Properties {
                 let text = decode_properties(&bytes)
                     .with_context(|| format!("{} is not valid", path.display()))?;
                 parse_properties(&text)
-                    .and_then(|entries| shared_properties(role, &entries))
+                    .and_then(|mut entries| {
+                        registry.extend(entries.extract_if(.., |(name, _)| is_property(name)));
+                        shared_properties(role, &entries)
+                    })
                     .map_err(|problems| refused(&problems))
                     .with_context(|| format!("{} is not valid", path.display()))?
             }
         };
         entries.extend(args.properties.iter().cloned());
+        // An unsupported one stays, and is refused like any unknown property.
+        registry
+            .extend(entries.extract_if(.., |(name, _)| is_property(name) && is_supported(name)));
         if !args.bootstrap_server.is_empty() {
             let servers = ("bootstrap.servers".into(), args.bootstrap_server.join(","));
             // KLOG_BOOTSTRAP_SERVERS is only a default: a file or -X may name another cluster.
@@ -65,7 +75,52 @@ impl Properties {
                 false => entries.insert(0, servers),
             }
         }
-        Ok(Properties { entries })
+        Ok(Properties { entries, registry })
+    }
+
+    /// Refuses unknown properties in a command that makes no client from them.
+    ///
+    /// # Errors
+    /// A usage error that names every refused property.
+    pub fn check_typed(&self) -> anyhow::Result<()> {
+        ClientConfig::from_properties(Role::Admin, &self.entries)
+            .map(drop)
+            .map_err(|it| refused(&it))
+    }
+
+    /// The settings for a schema registry; `None` if nothing names one. The address `typed`
+    /// overrides the properties, and they override `default`.
+    ///
+    /// # Errors
+    /// A usage error for a refused property; a certificate cannot be read.
+    pub fn registry(
+        &self,
+        typed: Option<String>,
+        default: Option<String>,
+    ) -> anyhow::Result<Option<Settings>> {
+        let url = |url: Option<String>| url.map(|url| ("schema.registry.url".to_owned(), url));
+        let entries = url(default).into_iter().chain(self.registry.clone()).chain(url(typed));
+        let entries: Vec<_> = entries.collect();
+        for (name, _) in entries.iter().filter(|(name, _)| !is_supported(name)) {
+            tracing::warn!(
+                "ignored in the properties file, because klog does not support it: {name}"
+            );
+        }
+        let of_tls = entries
+            .iter()
+            .filter_map(|(name, value)| Some((tls_property(name)?.to_owned(), value.clone())));
+        let of_tls: Vec<_> = of_tls.chain([("security.protocol".into(), "SSL".into())]).collect();
+        let secured =
+            ClientConfig::from_properties(Role::Admin, &of_tls).map_err(|it| refused(&it));
+        let tls =
+            secured.context("schema.registry.ssl.* is not valid")?.security.tls.unwrap_or_default();
+        if of_tls.len() > 1 {
+            tls.load()?;
+        }
+        let brokers =
+            ClientConfig::from_properties(Role::Admin, &self.of_role(Role::Admin).entries);
+        let sasl = brokers.ok().and_then(|config| config.security.sasl);
+        Settings::new(&entries, tls, sasl.as_ref()).map_err(|error| usage(error.to_string()))
     }
 
     /// Adds the value of an option. It overrides -X.
@@ -86,7 +141,7 @@ impl Properties {
             problems.iter().any(|problem| matches!(problem, PropertyError::WrongRole { .. }))
         };
         let entries = self.entries.iter().filter(|entry| !is_of_another(entry));
-        Properties { entries: entries.cloned().collect() }
+        Properties { entries: entries.cloned().collect(), registry: self.registry.clone() }
     }
 
     /// Whether `name` is set.

@@ -21,6 +21,7 @@ mod producer_args;
 mod profile;
 mod reach;
 mod record;
+mod schemas;
 mod security;
 mod selection;
 mod signals;

@@ -10,6 +10,8 @@ mod quirks;
 mod served;
 mod table;
 
+#[cfg(feature = "schemas")]
+pub use self::authorization::Access;
 pub use self::authorization::{Authorizer, Right};
 pub use self::node::Node;
 pub use self::served::{Listeners, Served};

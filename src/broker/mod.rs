@@ -11,6 +11,8 @@ mod own_broker;
 #[cfg(feature = "zookeeper")]
 mod projection;
 mod quorum_membership;
+#[cfg(feature = "schemas")]
+mod registry;
 mod roles;
 mod sockets;
 mod start;

@@ -59,6 +59,8 @@ impl Broker {
         let sockets = Sockets::bind(&config, &os).await?;
         let waiting = Arc::new(Waiting::new());
         let metrics = Metrics::start(&config, &os, &sockets.secured, &waiting).await?;
+        #[cfg(feature = "schemas")]
+        let registry = super::registry::bind(&config).await?;
         let starting = Starting {
             config: &config,
             os: &os,
@@ -74,6 +76,8 @@ impl Broker {
         let controller = own.as_ref().and_then(|(store, place)| {
             let (id, topics) =
                 (opened.dirs.cluster_id.clone(), CoordinatorTopic::replicas(&config));
+            #[cfg(feature = "schemas")]
+            let topics = [topics, super::registry::replicas(&config)].concat();
             Some(Controller::start(
                 &config,
                 store.clone(),
@@ -134,6 +138,8 @@ impl Broker {
         clients.into_iter().for_each(|listener| serve_listener(&node, listener));
         #[cfg(feature = "zookeeper")]
         super::projection::start(&node, this.store.clone());
+        #[cfg(feature = "schemas")]
+        registry.into_iter().for_each(|server| super::registry::start(&node, server));
         if let Some(metrics) = &this.metrics {
             metrics.serving(&node);
         }

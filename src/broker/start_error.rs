@@ -85,6 +85,9 @@ pub enum StartError {
     /// The token for the metrics cannot be read.
     #[error("cannot serve metrics")]
     MetricsToken(#[from] TokenError),
+    /// The broker cannot listen on the address of the schema registry.
+    #[error("cannot serve the schema registry")]
+    Registry(#[source] BindError),
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),

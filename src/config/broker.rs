@@ -158,6 +158,10 @@ broker_config! {
         "How many producer ids per second a user gets, or an IP address whose clients do not log in, after the first 10,000. Further requests wait.";
     "klog.request.timeout.ms", Long, "30000", io_timeout_ms: i64, |v| number(v, 1, LONG)?,
         "The maximum time for a request to arrive or a response to leave, in ms. klog then closes the connection.";
+    "klog.schema.registry.listener", String, "empty" " (disabled)", registry_listener: Option<Listener>, |v| metrics_listener(v)?, show |it| it.as_ref().map_or(String::new(), Listener::address),
+        "The address of the schema registry, as `host:port`.";
+    "klog.schema.registry.security.listener", String, "empty" " (the first listener)", registry_security_listener: Option<String>, |v| Some(v.trim().to_ascii_uppercase()).filter(|name| !name.is_empty()), show |it| it.as_deref().unwrap_or_default(),
+        "The name of the listener whose certificate and logins the schema registry has.";
     "klog.scrub.bytes.per.second", Long, "10485760" " (10 MiB)", scrub_bytes_per_second: u64, |v| number(v, 0, LONG)? as u64,
         "The speed of the background check of data from before the last start, in bytes per second. With 0, klog checks data only when a client fetches it.";
     "klog.sendfile", Boolean, "true", sendfile: bool, |v| boolean(v)?,

@@ -81,6 +81,9 @@ impl BrokerConfig {
                 ),
             );
         }
+        if let Err((key, why)) = self.check_registry() {
+            refuse(key, why);
+        }
         if let Err((key, why)) = self.check_metrics() {
             refuse(key, why);
         }

@@ -26,6 +26,7 @@ mod prefix;
 mod problem;
 mod quotas;
 mod refused_keys;
+mod registry;
 mod security;
 mod security_keys;
 mod security_protocol;

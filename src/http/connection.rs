@@ -158,7 +158,7 @@ async fn drain(stream: &mut (impl AsyncRead + Unpin), mut most: usize) {
 }
 
 /// The body of a response, in one piece.
-struct PageBody(Option<Bytes>);
+pub struct PageBody(pub Option<Bytes>);
 
 impl Body for PageBody {
     type Data = Bytes;

@@ -5,7 +5,11 @@
 //! [`Server::bind`] listens, and [`Server::run`] gets pages from a [`PageSource`] until it is
 //! stopped. A connection carries one request of at most 16 KiB and ends within 10 s. With 16 open
 //! connections, the next one replaces the oldest. Request bodies are never read.
+//!
+//! `api.rs` serves the schema registry on the same kind of socket, with its own limits.
 
+#[cfg(feature = "schemas")]
+mod api;
 mod connection;
 
 use std::collections::VecDeque;
@@ -21,6 +25,8 @@ use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
+#[cfg(feature = "schemas")]
+pub use self::api::{Api, ApiRequest, BodyError};
 use crate::base::Secret;
 
 /// The most open connections. A page takes milliseconds, so the oldest of 16 has a slow client.

@@ -40,10 +40,10 @@ pub enum HttpError {
     /// TLS failed; another attempt would fail too.
     #[error("{0}")]
     Insecure(String),
-    #[error("no answer within {} s", TIMEOUT.as_secs())]
-    TimedOut,
-    #[error("the answer is longer than 1 MiB")]
-    TooLong,
+    #[error("no answer within {} s", .after.as_secs_f32().round())]
+    TimedOut { after: Duration },
+    #[error("the answer is longer than {} MiB", .max_bytes >> 20)]
+    TooLong { max_bytes: usize },
     #[error("the answer is not valid: {0}")]
     Protocol(String),
 }
@@ -62,12 +62,31 @@ impl HttpRequest {
     /// # Errors
     /// Any [`HttpError`]. Every status is an answer.
     pub async fn send(self, url: &HttpUrl, tls: &Tls) -> Result<HttpAnswer, HttpError> {
-        let answer = tokio::time::timeout(TIMEOUT, exchange(url, tls, self));
-        answer.await.unwrap_or(Err(HttpError::TimedOut))
+        self.send_within(url, tls, TIMEOUT, MAX_BODY_BYTES).await
+    }
+
+    /// [`Self::send`] with other limits for the time and the answer.
+    ///
+    /// # Errors
+    /// Any [`HttpError`].
+    pub async fn send_within(
+        self,
+        url: &HttpUrl,
+        tls: &Tls,
+        time: Duration,
+        max_bytes: usize,
+    ) -> Result<HttpAnswer, HttpError> {
+        let answer = tokio::time::timeout(time, exchange(url, tls, self, max_bytes));
+        answer.await.unwrap_or(Err(HttpError::TimedOut { after: time }))
     }
 }
 
-async fn exchange(url: &HttpUrl, tls: &Tls, asked: HttpRequest) -> Result<HttpAnswer, HttpError> {
+async fn exchange(
+    url: &HttpUrl,
+    tls: &Tls,
+    asked: HttpRequest,
+    max_bytes: usize,
+) -> Result<HttpAnswer, HttpError> {
     let stream = connect(url, tls).await?;
     let invalid = |cause: hyper::Error| HttpError::Protocol(with_causes(&cause));
     let (mut requests, connection) = http1::Builder::new()
@@ -79,7 +98,7 @@ async fn exchange(url: &HttpUrl, tls: &Tls, asked: HttpRequest) -> Result<HttpAn
     let mut answered = pin!(async {
         let response = requests.send_request(request).await.map_err(invalid)?;
         let status = response.status();
-        Ok(HttpAnswer { status, body: read(response.into_body()).await? })
+        Ok(HttpAnswer { status, body: read(response.into_body(), max_bytes).await? })
     });
     let (mut connection, mut is_open) = (pin!(connection), true);
     loop {
@@ -130,13 +149,13 @@ fn request(url: &HttpUrl, asked: HttpRequest) -> Result<Request<String>, HttpErr
     request.map_err(|_| HttpError::Protocol("the request has invalid characters".to_owned()))
 }
 
-async fn read(mut body: Incoming) -> Result<Bytes, HttpError> {
+async fn read(mut body: Incoming, max_bytes: usize) -> Result<Bytes, HttpError> {
     let mut all = BytesMut::new();
     while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
         let frame = frame.map_err(|cause| HttpError::Protocol(with_causes(&cause)))?;
         let Ok(data) = frame.into_data() else { continue };
-        if all.len() + data.len() > MAX_BODY_BYTES {
-            return Err(HttpError::TooLong);
+        if all.len() + data.len() > max_bytes {
+            return Err(HttpError::TooLong { max_bytes });
         }
         all.extend_from_slice(&data);
     }

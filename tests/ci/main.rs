@@ -16,6 +16,7 @@ mod mirror;
 mod operators;
 mod pages;
 mod parity;
+mod schemas;
 mod security;
 mod storage;
 mod takeover;

@@ -24,7 +24,9 @@ pub fn binary() -> &'static str {
 /// The program under test, without the developer's own settings.
 pub fn klog() -> Command {
     let mut command = Command::new(binary());
-    for variable in ["KLOG_BOOTSTRAP_SERVERS", "KLOG_PROFILE", "NO_COLOR", "NOTIFY_SOCKET"] {
+    for variable in
+        ["KLOG_BOOTSTRAP_SERVERS", "KLOG_PROFILE", "KLOG_REGISTRY_URL", "NO_COLOR", "NOTIFY_SOCKET"]
+    {
         command.env_remove(variable);
     }
     command

@@ -28,6 +28,7 @@ pub mod process;
 pub mod process_stats;
 pub mod raw;
 pub mod records;
+pub mod registry;
 pub mod seed;
 pub mod server;
 pub mod shared_kafka;

@@ -9,6 +9,7 @@ mod mixed;
 mod noisy_neighbours;
 mod operators;
 mod quorum_failover;
+mod schemas;
 mod soak;
 mod soak_clients;
 mod toolkit;

@@ -8,4 +8,5 @@ mod library;
 mod manual;
 mod metrics;
 mod package;
+mod schemas;
 mod simulation;

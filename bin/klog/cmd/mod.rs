@@ -18,6 +18,7 @@ pub mod perf_test;
 pub mod produce;
 pub mod profiles;
 pub mod quotas;
+pub mod schemas;
 pub mod serve;
 pub mod simulate;
 pub mod tokens;

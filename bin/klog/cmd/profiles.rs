@@ -184,7 +184,9 @@ impl Row for Property {
 
 /// A key that klog does not know may be a misspelt password.
 fn is_secret(key: &str, value: &str) -> bool {
-    let problems = shared_properties(Role::Admin, &[(key.to_owned(), value.to_owned())]).err();
+    let is_known = klog::registry::client::is_supported(key);
+    let entry = [(key.to_owned(), value.to_owned())];
+    let problems = if is_known { None } else { shared_properties(Role::Admin, &entry).err() };
     if problems.iter().flatten().any(|it| matches!(it, PropertyError::Unknown { .. })) {
         return true;
     }

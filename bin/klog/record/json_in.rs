@@ -51,13 +51,11 @@ pub fn parse_json(line: &Bytes) -> Result<JsonRecord, String> {
         }
         Some(_) => return Err("it is not a JSON object: {\"value\":\"…\"}".to_owned()),
     }
-    let parsed: Line<'_> =
-        serde_json::from_slice(line).map_err(|error| match is_decoded(line) {
-            true => DECODED.to_owned(),
-            false => explain_json_error(line, &error),
-        })?;
-    if parsed.decoded.is_some() {
-        return Err(DECODED.to_owned());
+    let parsed: Line<'_> = serde_json::from_slice(line).map_err(|error| {
+        why_decoded(line).map_or_else(|| explain_json_error(line, &error), str::to_owned)
+    })?;
+    if parsed.decoded.or(parsed.key_schema).or(parsed.value_schema).is_some() {
+        return Err(why_decoded(line).unwrap_or(DECODED).to_owned());
     }
     if parsed.control.is_some() {
         return Err("it is a control record; only brokers write those".to_owned());
@@ -85,13 +83,18 @@ pub fn parse_json(line: &Bytes) -> Result<JsonRecord, String> {
 
 const DECODED: &str = "its key and value were decoded by `klog dump-segment`; add --raw there to get the original bytes";
 
-/// Whether `dump-segment` has decoded the record's key and value into fields.
-fn is_decoded(line: &Bytes) -> bool {
+/// Why a line whose key or value was decoded cannot be written as it is.
+fn why_decoded(line: &Bytes) -> Option<&'static str> {
     #[derive(serde::Deserialize)]
     struct Marked {
         decoded: Option<IgnoredAny>,
+        key_schema: Option<IgnoredAny>,
+        value_schema: Option<IgnoredAny>,
     }
-    serde_json::from_slice::<Marked>(line).is_ok_and(|marked| marked.decoded.is_some())
+    let marked: Marked = serde_json::from_slice(line).ok()?;
+    let value = marked.value_schema.map(|_| "its value was decoded with a schema; add --schema");
+    let key = marked.key_schema.map(|_| "its key was decoded with a schema; add --key-schema");
+    marked.decoded.map(|_| DECODED).or(value).or(key)
 }
 
 fn header(line: &Bytes, Header(header): Header<'_>) -> Result<(ByteString, Option<Bytes>), String> {
@@ -146,6 +149,8 @@ struct Line<'a> {
     headers: Option<Option<Vec<Header<'a>>>>,
     control: Option<IgnoredAny>,
     decoded: Option<IgnoredAny>,
+    key_schema: Option<IgnoredAny>,
+    value_schema: Option<IgnoredAny>,
 }
 
 /// A header, which must be an object: serde would also read the fields from an array.

@@ -22,7 +22,7 @@ fn output_of_consume_is_parsed_back_unchanged() {
         headers: vec![(b"h", None), (b"h", Some(b"\x80")), (b"e", Some(b""))],
     };
     let mut line = Vec::new();
-    write_json(&mut line, &shown);
+    write_json(&mut line, &shown, [None; 2]);
     let read = parse_json(&Bytes::from(line)).expect("it is read");
     assert_eq!(read.partition, Some(3));
     assert_eq!(read.timestamp, Timestamp::At(17));

@@ -3,19 +3,47 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
+use klog::schema::framing::SchemaId;
+
 use super::RecordView;
+use crate::schemas::{Decoded, Origin};
 
 /// Appends the record's JSON, without a line end. Bytes that are not UTF-8 go into `…_base64`
 /// fields.
-pub fn write_json(out: &mut Vec<u8>, record: &RecordView<'_>) {
+pub fn write_json(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decoded) {
     write_place(out, record, Some(record.partition));
-    out.push(b',');
-    field(out, "key", record.key);
-    out.push(b',');
-    field(out, "value", record.value);
+    write_content(out, record, decoded);
+    out.push(b'}');
+}
+
+/// Appends `,"key":…,"value":…,"headers":[…]`. A decoded key or value is JSON, and has the member
+/// `key_schema` or `value_schema`: the id, the GUID, or `"file"`.
+pub fn write_content(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decoded) {
+    for (name, bytes, origin) in
+        [("key", record.key, decoded[0]), ("value", record.value, decoded[1])]
+    {
+        out.push(b',');
+        let Some((json, origin)) = bytes.zip(origin) else {
+            field(out, name, bytes);
+            continue;
+        };
+        embedded(out, name, json);
+        out.extend([",\"", name, "_schema\":"].into_iter().flat_map(str::bytes));
+        match origin {
+            Origin::Registry(SchemaId::Number(id)) => number(out, id.into()),
+            Origin::Registry(SchemaId::Guid(guid)) => string(out, &guid.to_string()),
+            Origin::File => string(out, "file"),
+        }
+    }
     out.push(b',');
     write_headers(out, record);
-    out.push(b'}');
+}
+
+/// Appends `"name":JSON`.
+pub fn embedded(out: &mut Vec<u8>, name: &str, json: &[u8]) {
+    string(out, name);
+    out.push(b':');
+    out.extend_from_slice(json);
 }
 
 /// Appends the topic, partition, offset and timestamp: `{"topic":…,"timestamp_type":"create"`.
@@ -99,7 +127,7 @@ mod tests {
             value: Some(b"\xff\x00"),
             headers: vec![(b"a", Some(b"1")), (b"a", None), (b"", Some(b""))],
         };
-        write_json(&mut out, &record);
+        write_json(&mut out, &record, [None; 2]);
         assert_eq!(
             String::from_utf8_lossy(&out),
             r#"{"topic":"t","partition":2,"offset":7,"timestamp":null,"timestamp_type":"create","key":null,"value_base64":"/wA=","headers":[{"key":"a","value":"1"},{"key":"a","value":null},{"key":"","value":""}]}"#

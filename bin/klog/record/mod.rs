@@ -6,12 +6,14 @@ mod json_in_tests;
 pub mod json_out;
 mod plain;
 mod printable;
+mod query;
 mod template;
 
 pub use json_in::{Timestamp, explain_json_error, parse_json};
 pub use json_out::write_json;
 pub use plain::Plain;
 pub use printable::{printable, printable_message};
+pub use query::{Query, QueryInput, indented};
 pub use template::Template;
 
 /// A record to print. Borrows from the fetched batch.

@@ -95,6 +95,24 @@ impl Access {
         })
     }
 
+    /// The rights of a client of the schema registry; `None` without an authorizer.
+    #[cfg(feature = "schemas")]
+    pub fn of_registry(node: &Arc<Node>, principal: Principal, address: IpAddr) -> Option<Access> {
+        Some(Access {
+            is_super: node.authorizer.as_ref()?.is_super_user(&principal),
+            // Before the image, as above.
+            is_loaded: node.store.is_current(),
+            image: node.image(),
+            principal,
+            address: address.to_canonical(),
+            for_controller: false,
+            may_use_tokens: false,
+            node: node.clone(),
+            api: "SchemaRegistry",
+            version: 0,
+        })
+    }
+
     /// Whether the client may do what it asks for. The audit log gets a refusal.
     pub fn allows(&self, right: Right, name: &str) -> bool {
         let (allowed, reason) = self.decide(right, name);

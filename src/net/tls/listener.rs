@@ -183,7 +183,11 @@ impl ListenerTls {
         self.owner(session.client_certificate())
     }
 
-    fn owner(&self, certificate: Option<CertificateDer<'_>>) -> Result<Principal, HandshakeError> {
+    /// As [`Self::principal`], for a handshake that has verified the certificate elsewhere.
+    pub(crate) fn owner(
+        &self,
+        certificate: Option<CertificateDer<'_>>,
+    ) -> Result<Principal, HandshakeError> {
         let (Some(rules), Some(certificate)) = (&self.settings.principals, certificate) else {
             return Ok(Principal::ANONYMOUS);
         };

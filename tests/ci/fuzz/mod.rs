@@ -52,5 +52,7 @@ replays!(
     log_files,
     metadata_files,
     forensics,
-    connection
+    connection,
+    schemas,
+    registry
 );

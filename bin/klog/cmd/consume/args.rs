@@ -11,6 +11,7 @@ use crate::client_args::ClientArgs;
 use crate::exit::{Hint as _, usage};
 use crate::output::RecordFormat;
 use crate::record::Template;
+use crate::schemas::{DecodeArgs, RegistryArgs};
 use crate::values;
 
 /// Print the records of topics
@@ -21,6 +22,7 @@ use crate::values;
 #[command(after_long_help = "Examples:
   klog consume events -e > events.txt
   klog consume events --format json -e | klog produce copy --input json
+  klog consume orders --decode --where '.value.total > 100' --select .value.id
   klog consume orders -g billing >> orders.txt")]
 pub struct Args {
     /// The topics to read
@@ -53,7 +55,7 @@ pub struct Args {
     ///
     /// Exit code 0 accepts the record, 75 releases it for another attempt, and any other rejects it.
     /// If the shell cannot run the command, klog releases the record and exits.
-    #[arg(long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format"])]
+    #[arg(long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema"])]
     pub exec: Option<String>,
 
     /// When to commit offsets [default: auto]
@@ -127,6 +129,25 @@ pub struct Args {
     #[arg(long, value_name = "NAME=RE", value_parser = header_pattern, allow_hyphen_values = true)]
     pub header_regex: Vec<(String, Regex)>,
 
+    /// Print only records for which a jq expression is true
+    ///
+    /// The expression sees the record as --format json prints it, with .key and .value parsed if
+    /// they are JSON or decoded. If it fails for a record, klog reports that and exits 1 at the end.
+    #[arg(
+        long = "where",
+        value_name = "EXPR",
+        allow_hyphen_values = true,
+        conflicts_with = "share"
+    )]
+    pub condition: Option<String>,
+
+    /// Print the results of a jq expression instead of each record
+    ///
+    /// The expression sees the same as that of --where. Strings have no quotes, unless the format is
+    /// json.
+    #[arg(long, value_name = "EXPR", allow_hyphen_values = true, conflicts_with_all = ["template", "key_separator", "null_marker", "share"])]
+    pub select: Option<String>,
+
     /// Format records with a template
     ///
     /// %t topic, %p partition, %o offset, %T timestamp in ms, %k key, %v value, %h headers, %K and
@@ -152,6 +173,12 @@ pub struct Args {
     /// The output format
     #[arg(long, value_enum, default_value = "plain")]
     pub format: RecordFormat,
+
+    #[command(flatten)]
+    pub schemas: DecodeArgs,
+
+    #[command(flatten)]
+    pub registry: RegistryArgs,
 
     #[command(flatten)]
     pub client: ClientArgs,

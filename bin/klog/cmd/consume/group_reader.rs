@@ -134,6 +134,7 @@ impl GroupReader {
     async fn on_polled(&mut self, polled: GroupEvent, printer: &mut Printer) -> anyhow::Result<()> {
         match polled {
             GroupEvent::Records(records) => {
+                printer.prepare(&records).await;
                 let is_complete = self.print(&records, printer)?;
                 printer.flush()?;
                 self.open.find_future_ends().await?;

@@ -13,12 +13,14 @@ mod topics;
 use std::time::Duration;
 
 use klog::client::{Client, ClientConfig, ConsumerConfig, Role};
+use klog::registry::client::RegistryClient;
 
 use crate::connect::{self, Properties};
 use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::RecordFormat;
-use crate::record::Plain;
+use crate::record::{Plain, Query};
+use crate::schemas::Decoder;
 use crate::signals::Signals;
 
 pub use args::Args;
@@ -43,10 +45,13 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
     let mut signals = Signals::install_for_command()?;
-    let (client_config, config) = settings(&mut args)?;
+    let (client_config, config, registry) = settings(&mut args)?;
     // Usage errors come before the search for a broker.
     args.check_topics()?;
-    let mut printer = printer(&args)?;
+    let mut printer = tokio::select! {
+        printer = printer(&args, registry) => printer?,
+        kind = signals.wait() => return Err(Ended::Signal(kind).into()),
+    };
     let reader = tokio::select! {
         reader = Reader::start(&args, client_config, config) => reader?,
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
@@ -64,7 +69,8 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
             ended.and(left)?;
         }
     }
-    Ok(signals.check()?)
+    signals.check()?;
+    printer.verdict()
 }
 
 /// Reads records, with or without a group.
@@ -95,7 +101,9 @@ impl Reader {
 }
 
 /// Merges properties and options; options win. Sets `args.explicit_reset`.
-fn settings(args: &mut Args) -> anyhow::Result<(ClientConfig, ConsumerConfig)> {
+fn settings(
+    args: &mut Args,
+) -> anyhow::Result<(ClientConfig, ConsumerConfig, Option<RegistryClient>)> {
     let mut properties = Properties::gather(&args.client, Role::Consumer)?;
     if let Some(group) = &args.group {
         properties.set("group.id", group);
@@ -135,12 +143,25 @@ fn settings(args: &mut Args) -> anyhow::Result<(ClientConfig, ConsumerConfig)> {
         Some(Commit::Sync | Commit::Async | Commit::None) => config.group.auto_commit = None,
     }
     args.check_group(config.group.id.is_some())?;
-    Ok((client, config))
+    let registry = args.schemas.is_on().then(|| args.registry.client(&args.client, &properties));
+    Ok((client, config, registry.transpose()?.flatten()))
 }
 
-fn printer(args: &Args) -> anyhow::Result<Printer> {
+async fn printer(args: &Args, registry: Option<RegistryClient>) -> anyhow::Result<Printer> {
+    let compile = |option: &str, code: &String| {
+        Query::compile(code)
+            .map_err(|fault| usage(format!("{option} is not a jq expression: {fault}")))
+    };
     let null = args.null_marker.clone();
     let style = match (&args.template, args.format) {
+        (_, RecordFormat::Table) if args.select.is_some() => {
+            return Err(usage("--select cannot be used with --format table"));
+        }
+        (_, format) if let Some(code) = &args.select => Style::Selection {
+            query: compile("--select", code)?,
+            raw: format == RecordFormat::Plain,
+            delimiter: args.delimiter.clone(),
+        },
         (Some(template), _) => Style::Template(template.clone(), null),
         (None, RecordFormat::Json) if args.key_separator.is_some() => {
             return Err(usage("-K cannot be used with --format json: the JSON has a `key` field"));
@@ -158,5 +179,10 @@ fn printer(args: &Args) -> anyhow::Result<Printer> {
         value: args.value_regex.clone(),
         headers: args.header_regex.clone(),
     };
-    Ok(Printer::new(style, filter, args.max_messages))
+    let condition = args.condition.as_ref().map(|code| compile("--where", code)).transpose()?;
+    let decoder = match args.schemas.is_on() {
+        true => Some(Decoder::new(&args.schemas, registry).await?),
+        false => None,
+    };
+    Ok(Printer::new(style, (filter, condition), decoder, args.max_messages))
 }

@@ -69,6 +69,7 @@ impl PartitionReader {
                 records = self.consumer.poll(POLL_TIMEOUT) => records.map_err(explain)?,
                 _ = signals.wait() => return Ok(()),
             };
+            printer.prepare(&records).await;
             self.print(&records, printer)?;
             printer.flush()?;
             self.open.find_future_ends().await?;

@@ -1,17 +1,21 @@
 //! Prints records in the requested style, and counts them.
 
+use std::io::IsTerminal as _;
+
+use klog::base::shortened;
 use klog::client::ConsumedRecord;
 use klog::record::TimestampType;
 
 use super::filter::Filter;
-use crate::output::{Stdout, is_narrow, local_time, table};
-use crate::record::{Plain, RecordView, Template, printable, write_json};
+use crate::exit::advise;
+use crate::output::{Stdout, count, is_narrow, local_time, message, note, table};
+use crate::record::{Plain, Query, QueryInput, RecordView, Template, printable, write_json};
+use crate::schemas::{Decoder, is_framed};
 
 /// klog prints a table after this many rows, so that endless reading needs little memory.
 const TABLE_ROWS: usize = 1000;
 
 /// The output format.
-#[derive(Debug)]
 pub enum Style {
     /// The value, and the key with -K.
     Plain(Plain),
@@ -21,20 +25,52 @@ pub enum Style {
     Template(Template, bytes::Bytes),
     /// A table with the rows so far.
     Table(Vec<Vec<String>>),
+    /// The results of an expression. `raw` prints strings without quotes.
+    Selection { query: Query, raw: bool, delimiter: bytes::Bytes },
 }
 
 /// Writes records to stdout.
 pub struct Printer {
     style: Style,
     filter: Filter,
+    condition: Option<Query>,
+    decoder: Option<Decoder>,
+    /// Whether a person has yet to hear of --decode.
+    owes_hint: bool,
+    /// The input of the expressions.
+    scratch: Vec<u8>,
+    failed_queries: u64,
     left: u64,
     out: Stdout,
 }
 
 impl Printer {
     /// Prints `max_records` records at most.
-    pub fn new(style: Style, filter: Filter, max_records: Option<u64>) -> Printer {
-        Printer { style, filter, left: max_records.unwrap_or(u64::MAX), out: Stdout::new() }
+    pub fn new(
+        style: Style,
+        (filter, condition): (Filter, Option<Query>),
+        decoder: Option<Decoder>,
+        max_records: Option<u64>,
+    ) -> Printer {
+        Printer {
+            owes_hint: decoder.is_none() && std::io::stdout().is_terminal(),
+            left: max_records.unwrap_or(u64::MAX),
+            out: Stdout::new(),
+            scratch: Vec::new(),
+            failed_queries: 0,
+            style,
+            filter,
+            condition,
+            decoder,
+        }
+    }
+
+    /// Fetches the schemas of records. Must precede [`Self::print`].
+    pub async fn prepare<'a>(&mut self, records: impl IntoIterator<Item = &'a ConsumedRecord>) {
+        let Some(decoder) = &mut self.decoder else { return };
+        for record in records {
+            decoder.fetch(&view(record)).await;
+        }
     }
 
     /// Whether the printer has reached `max_records`.
@@ -47,15 +83,48 @@ impl Printer {
     /// # Errors
     /// If stdout cannot be written.
     pub fn print(&mut self, record: &RecordView<'_>) -> anyhow::Result<()> {
-        if self.left == 0 || !self.filter.matches(record) {
+        if self.left == 0 {
             return Ok(());
+        }
+        if self.owes_hint && is_framed(record) {
+            self.owes_hint = false;
+            note("hint: these records name a schema; --decode prints them as JSON");
+        }
+        let with_json = self.decoder.as_mut().map(|decoder| decoder.decode(record));
+        let (record, decoded) = with_json.as_ref().map_or((record, [None; 2]), |it| (&it.0, it.1));
+        if !self.filter.matches(record) {
+            return Ok(());
+        }
+        if self.condition.is_some() || matches!(self.style, Style::Selection { .. }) {
+            let run = |input: QueryInput| {
+                let holds = self.condition.as_ref().map_or(Ok(true), |it| it.holds(&input))?;
+                if let (true, Style::Selection { query, raw, delimiter }) = (holds, &self.style) {
+                    query.write(&input, *raw, delimiter, self.out.buffer())?;
+                }
+                Ok(holds)
+            };
+            match QueryInput::of(record, &mut self.scratch).and_then(run) {
+                Ok(true) => {}
+                Ok(false) => return Ok(()),
+                Err(cause) => {
+                    let (RecordView { topic, partition, offset, .. }, cause) =
+                        (record, shortened(&cause, 300));
+                    let text = format!(
+                        "klog: the expression fails at {topic}[{partition}]@{offset}: {cause}"
+                    );
+                    message(printable(text.as_bytes()));
+                    self.failed_queries += 1;
+                    return Ok(());
+                }
+            }
         }
         self.left -= 1;
         match &mut self.style {
             Style::Plain(plain) => plain.write(self.out.buffer(), record),
             Style::Template(template, null) => template.write(self.out.buffer(), record, null),
+            Style::Selection { .. } => {}
             Style::Json => {
-                write_json(self.out.buffer(), record);
+                write_json(self.out.buffer(), record, decoded);
                 self.out.buffer().push(b'\n');
             }
             Style::Table(rows) => {
@@ -66,6 +135,18 @@ impl Printer {
             }
         }
         self.out.spill()
+    }
+
+    /// # Errors
+    /// If a record was not decoded, or an expression failed for it.
+    pub fn verdict(&self) -> anyhow::Result<()> {
+        self.decoder.as_ref().map_or(Ok(()), Decoder::finish)?;
+        if self.failed_queries == 0 {
+            return Ok(());
+        }
+        let error =
+            anyhow::anyhow!("the expression failed for {}", count(self.failed_queries, "record"));
+        Err(advise(error, "(EXPR)? skips such records silently"))
     }
 
     /// Whether [`Self::flush`] leaves rows of a table unprinted.

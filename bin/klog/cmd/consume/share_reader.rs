@@ -99,6 +99,7 @@ impl ShareReader {
                     self.commit().await;
                 }
             } else {
+                printer.prepare(records.iter().map(|it| &it.record)).await;
                 records.iter().try_for_each(|record| printer.print(&view(&record.record)))?;
                 printer.finish()?;
                 records

@@ -9,6 +9,7 @@ use regex::bytes::Regex;
 
 use crate::exit::usage;
 use crate::output::ListFormat;
+use crate::schemas::{DecodeArgs, RegistryOnlyArgs};
 use crate::values::{self, Span, TimeSpec};
 
 /// Show, verify and repair log files; needs no broker
@@ -63,6 +64,12 @@ pub struct Args {
 
     #[command(flatten)]
     pub repair: RepairOptions,
+
+    #[command(flatten)]
+    pub schemas: DecodeArgs,
+
+    #[command(flatten)]
+    pub registry: RegistryOnlyArgs,
 }
 
 /// What to show or do. The default is `--batches`, or a summary for a data directory.
@@ -221,6 +228,9 @@ impl Args {
     pub fn check(&self) -> anyhow::Result<()> {
         if self.mode.repair && self.repair.to.is_none() && !self.repair.in_place {
             return Err(usage("--repair needs --to DIR or --in-place"));
+        }
+        if self.schemas.is_on() && !self.mode.records {
+            return Err(usage("--decode, --schema and --key-schema need --records"));
         }
         if self.follow && self.paths.len() > 1 {
             return Err(usage("--follow accepts only one partition"));

@@ -7,7 +7,8 @@ use klog::record::{AnyBatch, Record};
 
 use crate::output::{ListFormat, Stdout, aligned, local_time};
 use crate::record::RecordView;
-use crate::record::json_out::{field, number, string, write_headers, write_place};
+use crate::record::json_out::{number, string, write_content, write_headers, write_place};
+use crate::schemas::Decoded;
 
 /// Topic and partition of a record.
 pub struct RecordOrigin<'a> {
@@ -78,7 +79,7 @@ impl RecordPrinter {
         location: BatchLocation<'_>,
     ) -> anyhow::Result<()> {
         let Some(internal) = origin.decodes else {
-            return self.plain_record(shown, origin, location);
+            return self.plain_record(shown, [None; 2], origin, location);
         };
         let key = |out: &mut Vec<u8>| internal.write_key(out, record.key.as_ref());
         let value = |out: &mut Vec<u8>| {
@@ -118,9 +119,11 @@ impl RecordPrinter {
         self.one_more()
     }
 
-    fn plain_record(
+    /// Prints a record of a topic that is not internal.
+    pub fn plain_record(
         &mut self,
         shown: &RecordView<'_>,
+        decoded: Decoded,
         origin: &RecordOrigin<'_>,
         location: BatchLocation<'_>,
     ) -> anyhow::Result<()> {
@@ -128,12 +131,7 @@ impl RecordPrinter {
         match self.format {
             ListFormat::Json => {
                 write_place(out, shown, origin.partition);
-                out.push(b',');
-                field(out, "key", shown.key);
-                out.push(b',');
-                field(out, "value", shown.value);
-                out.push(b',');
-                write_headers(out, shown);
+                write_content(out, shown, decoded);
                 end(out, location);
             }
             ListFormat::Plain => {

@@ -10,6 +10,7 @@ use klog::forensics::{
 };
 use klog::os::{Disk, Os};
 use klog::record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
+use tokio::runtime::Runtime;
 
 use super::args::Isolation;
 use super::damage::{DamageCount, words};
@@ -21,6 +22,7 @@ use super::{Args, follow};
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::Progress;
 use crate::record::RecordView;
+use crate::schemas::Decoder;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = Os::real();
@@ -30,6 +32,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         filter: Filter::new(args),
         printer: RecordPrinter::new(args.record_format(), args.filters.most),
         damage: DamageCount::default(),
+        decoder: args.schemas.is_on().then(|| decoder(args)).transpose()?,
     };
     for source in &sources {
         reading.filter.begin();
@@ -39,7 +42,14 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         }
     }
     reading.printer.finish()?;
-    reading.damage.finish()
+    reading.damage.finish()?;
+    reading.decoder.map_or(Ok(()), |(decoder, _)| decoder.finish())
+}
+
+/// With the runtime for its requests to the registry.
+fn decoder(args: &Args) -> anyhow::Result<(Decoder, Runtime)> {
+    let runtime = klog::client::runtime()?;
+    Ok((runtime.block_on(Decoder::new(&args.schemas, args.registry.client()?))?, runtime))
 }
 
 struct RecordDump<'a> {
@@ -47,6 +57,7 @@ struct RecordDump<'a> {
     filter: Filter,
     printer: RecordPrinter,
     damage: DamageCount,
+    decoder: Option<(Decoder, Runtime)>,
 }
 
 /// Batches hidden by an open transaction.
@@ -216,9 +227,16 @@ impl RecordDump<'_> {
             if !self.filter.matches_record(&shown) {
                 continue;
             }
-            match is_control {
-                true => self.printer.control(&shown, &record, batch, origin, place)?,
-                false => self.printer.record(&shown, &record, origin, place)?,
+            match &mut self.decoder {
+                _ if is_control => self.printer.control(&shown, &record, batch, origin, place)?,
+                Some((decoder, runtime)) if origin.decodes.is_none() => {
+                    if decoder.missing(&shown).is_some() {
+                        runtime.block_on(decoder.fetch(&shown));
+                    }
+                    let (shown, decoded) = decoder.decode(&shown);
+                    self.printer.plain_record(&shown, decoded, origin, place)?;
+                }
+                _ => self.printer.record(&shown, &record, origin, place)?,
             }
             if self.printer.is_full() {
                 break;

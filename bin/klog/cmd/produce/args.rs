@@ -4,10 +4,12 @@ use bytes::Bytes;
 use clap::ValueEnum;
 use klog::base::TopicName;
 
+use super::encode::EncodeArgs;
 use crate::client_args::ClientArgs;
 use crate::exit::usage;
 use crate::output::LineFormat;
 use crate::producer_args::ProducerArgs;
+use crate::schemas::RegistryArgs;
 use crate::values;
 
 /// Write records to a topic, one per line of stdin
@@ -20,6 +22,7 @@ use crate::values;
 #[command(after_long_help = "Examples:
   klog produce events < /var/log/dpkg.log
   klog produce events -K : --print-offsets < pairs.txt
+  klog produce orders --schema orders-value < orders.jsonl
   klog produce events --transactional-id nightly-import < day.txt")]
 pub struct Args {
     /// The topic to write to
@@ -123,6 +126,12 @@ pub struct Args {
     pub format: LineFormat,
 
     #[command(flatten)]
+    pub schemas: EncodeArgs,
+
+    #[command(flatten)]
+    pub registry: RegistryArgs,
+
+    #[command(flatten)]
     pub client: ClientArgs,
 }
 
@@ -142,7 +151,7 @@ impl Args {
         if !self.print_offsets && self.format == LineFormat::Json {
             return Err(usage("--format needs --print-offsets"));
         }
-        Ok(())
+        self.schemas.check()
     }
 
     /// Tells a user who types the input how klog splits it.

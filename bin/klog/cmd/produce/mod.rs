@@ -3,6 +3,7 @@
 mod any_producer;
 mod args;
 mod deliveries;
+mod encode;
 mod input;
 mod rate_limiter;
 mod record_parser;
@@ -16,6 +17,7 @@ use bytes::Bytes;
 use klog::client::{
     Admin, Client, ClientConfig, ProducerConfig, Role, Totals, partitioner_by_name,
 };
+use klog::registry::client::RegistryClient;
 
 use crate::connect::{self, Properties, explain};
 use crate::exit::{Ended, advise, usage};
@@ -52,11 +54,17 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 async fn produce(args: Args, shown: bool) -> anyhow::Result<()> {
     let mut signals = Signals::install_for_command()?;
-    let (client_config, config) = settings(&args)?;
+    let (client_config, config, registry) = settings(&args)?;
     let (bytes, property) = config.record_limit();
     let limit = Limit { bytes, property };
     let client = tokio::select! {
         client = connect::connect(client_config, args.client.patience()) => client?,
+        kind = signals.wait() => return Err(Ended::Signal(kind).into()),
+    };
+    let parser = tokio::select! {
+        encoders = encode::encoders(&args.schemas, args.topic.as_str(), registry.as_ref()) => {
+            RecordParser::new(&args, encoders?)
+        }
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
     };
     let producer = tokio::select! {
@@ -67,7 +75,7 @@ async fn produce(args: Args, shown: bool) -> anyhow::Result<()> {
         Format::Raw => Framing::Whole,
         Format::Lines | Format::Json => Framing::Delimited {
             delimiter: args.delimiter.clone().unwrap_or(LINE_END),
-            text: args.input == Format::Json || args.delimiter.is_none(),
+            text: args.input == Format::Json || parser.encodes_values() || args.delimiter.is_none(),
         },
     };
     if shown && std::io::stdin().is_terminal() {
@@ -80,7 +88,7 @@ async fn produce(args: Args, shown: bool) -> anyhow::Result<()> {
         stopping.wait().await;
         stopper.stop();
     });
-    let session = Session::new(&args, producer, &client, signals.clone(), shown);
+    let session = Session::new(&args, parser, producer, &client, signals.clone(), shown);
     let tracker = session.deliveries.tracker();
     let unfinished = tracker.clone();
     signals.on_stop(move || unfinished.describe_unfinished());
@@ -162,7 +170,7 @@ async fn end_transaction(
 }
 
 /// Merges properties and options; options win.
-fn settings(args: &Args) -> anyhow::Result<(ClientConfig, ProducerConfig)> {
+fn settings(args: &Args) -> anyhow::Result<(ClientConfig, ProducerConfig, Option<RegistryClient>)> {
     let mut properties = Properties::gather(&args.client, Role::Producer)?;
     args.sending.set(&mut properties);
     if let Some(id) = &args.transactional_id {
@@ -183,7 +191,8 @@ fn settings(args: &Args) -> anyhow::Result<(ClientConfig, ProducerConfig)> {
     if !properties.has("max.block.ms") {
         config.max_block = args.client.timeout();
     }
-    Ok((client, config))
+    let registry = args.schemas.is_on().then(|| args.registry.client(&args.client, &properties));
+    Ok((client, config, registry.transpose()?.flatten()))
 }
 
 /// Why the command stopped reading stdin.
@@ -214,6 +223,7 @@ struct Session {
 impl Session {
     fn new(
         args: &Args,
+        parser: RecordParser,
         producer: AnyProducer,
         client: &Client,
         signals: Signals,
@@ -225,16 +235,21 @@ impl Session {
             None => Lines::text(),
         };
         Session {
-            parser: RecordParser::new(args),
-            warned_of_crlf: false,
+            // A CR is only space in JSON.
+            warned_of_crlf: parser.encodes_values(),
             lines: (args.input != Format::Raw).then_some(lines),
             skips_blank: match args.input {
                 Format::Json => true,
+                // A blank line is a tombstone where the marker for null is empty.
+                Format::Lines if parser.encodes_values() && args.key_separator.is_none() => {
+                    args.null_marker.as_ref().is_none_or(|marker| !marker.is_empty())
+                }
                 Format::Lines => {
                     args.key_separator.as_ref().is_some_and(|s| !s.trim_ascii().is_empty())
                 }
                 Format::Raw => false,
             },
+            parser,
             rate: args.rate.map(|rate| RateLimiter::new(rate, Instant::now())),
             deliveries: Deliveries::new(producer, args.print_offsets.then_some(args.format)),
             retention: RetentionCheck::new(Admin::new(client), args.topic.clone()),
@@ -354,6 +369,9 @@ fn invalid_record(number: u64, error: record_parser::InvalidRecord) -> anyhow::E
     let hint = match error {
         record_parser::InvalidRecord::NoSeparator { .. } => {
             "-K expects a key and a value on each line"
+        }
+        record_parser::InvalidRecord::Mismatch { .. } => {
+            "each line needs JSON in the shape that `klog consume TOPIC --decode` prints"
         }
         record_parser::InvalidRecord::Json(_) => {
             "`klog consume TOPIC --format json` shows the shape; --input lines accepts any line"

@@ -7,8 +7,13 @@ use klog::client::ProducerRecord;
 use memchr::memmem;
 
 use super::args::{Args, Input};
-use crate::record::{Timestamp, parse_json};
+use super::encode::{Encoders, take_json};
+use crate::record::{Timestamp, explain_json_error, parse_json};
 use crate::values;
+
+/// The places in [`Encoders`].
+const KEY: usize = 0;
+const VALUE: usize = 1;
 
 /// Parses text into records, and adds the parts that the options give to every record.
 pub struct RecordParser {
@@ -22,6 +27,7 @@ pub struct RecordParser {
     null_marker: Option<Bytes>,
     ignore_partition: bool,
     ignore_timestamp: bool,
+    encoders: Encoders,
 }
 
 /// Text that is not a valid record.
@@ -36,11 +42,14 @@ pub enum InvalidRecord {
     /// With --input json.
     #[error("{0}")]
     Json(String),
+    /// With a schema.
+    #[error("the {side} does not fit the schema: {fault}")]
+    Mismatch { side: &'static str, fault: String },
 }
 
 impl RecordParser {
     /// Takes the relevant options.
-    pub fn new(args: &Args) -> RecordParser {
+    pub fn new(args: &Args, encoders: Encoders) -> RecordParser {
         let header = |(name, value): &(String, String)| {
             (ByteString::from(name.as_str()), Some(Bytes::copy_from_slice(value.as_bytes())))
         };
@@ -55,7 +64,29 @@ impl RecordParser {
             null_marker: args.null_marker.clone(),
             ignore_partition: args.ignore_partition,
             ignore_timestamp: args.ignore_timestamp,
+            encoders,
         }
+    }
+
+    /// Whether values are JSON for a schema.
+    pub fn encodes_values(&self) -> bool {
+        self.encoders[VALUE].is_some()
+    }
+
+    /// Encodes the key or the value if it has a schema.
+    fn encoded(&self, side: usize, text: Option<Bytes>) -> Result<Option<Bytes>, InvalidRecord> {
+        let (Some(encoder), Some(json)) = (&self.encoders[side], &text) else { return Ok(text) };
+        let json = json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json);
+        encoder.encode(json).map(Some).map_err(|mismatch| {
+            let fault = match serde_json::from_slice::<serde::de::IgnoredAny>(json) {
+                Err(_) if json.trim_ascii().is_empty() => {
+                    "it is empty; --null-marker '' writes null".to_owned()
+                }
+                Err(error) => format!("not JSON: {}", explain_json_error(json, &error)),
+                Ok(_) => mismatch.to_string(),
+            };
+            InvalidRecord::Mismatch { side: encoder.side, fault }
+        })
     }
 
     /// Parses one record.
@@ -79,12 +110,29 @@ impl RecordParser {
                 (Some(text.slice(..at)), text.slice(at + separator.needle().len()..))
             }
         };
-        let value = self.null_if_marked(Some(value));
+        // No JSON is empty, and `consume -K` prints a null key as it prints a null value.
+        let is_null = |key: &Bytes| key.is_empty() || self.null_marker.as_ref() == Some(key);
+        let key =
+            self.encoded(KEY, key.filter(|key| self.encoders[KEY].is_none() || !is_null(key)))?;
+        let value = self.encoded(VALUE, self.null_if_marked(Some(value)))?;
         Ok(self.record(key, value, self.partition, self.timestamp, Vec::new()))
     }
 
     fn parse_json(&self, text: &Bytes) -> Result<ProducerRecord, InvalidRecord> {
-        let parsed = parse_json(text).map_err(InvalidRecord::Json)?;
+        let has_schema = self.encoders.iter().any(Option::is_some);
+        let taken = if has_schema { take_json(text, &self.encoders) } else { None };
+        let (line, json) = taken.as_ref().map_or((text, [None; 2]), |(line, json)| (line, *json));
+        let mut parsed = parse_json(line).map_err(InvalidRecord::Json)?;
+        let [key, value] = json.map(|json| json.map(|json| text.slice_ref(json.as_bytes())));
+        let key = self.encoded(KEY, self.key.clone().or(key))?;
+        let value = self.encoded(VALUE, value)?;
+        for (encoder, _) in
+            self.encoders.iter().zip([&key, &value]).filter(|(_, new)| new.is_some())
+        {
+            parsed
+                .headers
+                .retain(|(name, _)| encoder.as_ref().is_none_or(|it| it.header != &**name));
+        }
         let own_partition = if self.ignore_partition { None } else { parsed.partition };
         let own_timestamp = match parsed.timestamp {
             _ if self.ignore_timestamp => None,
@@ -94,8 +142,8 @@ impl RecordParser {
             Timestamp::At(at) => Some(at),
         };
         Ok(self.record(
-            self.key.clone().or(parsed.key),
-            self.null_if_marked(parsed.value),
+            key.or(parsed.key),
+            value.or_else(|| self.null_if_marked(parsed.value)),
             self.partition.or(own_partition),
             self.timestamp.or(own_timestamp),
             parsed.headers,

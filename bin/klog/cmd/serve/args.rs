@@ -115,6 +115,14 @@ pub struct Args {
     #[arg(long, value_name = "HOST:PORT", value_parser = values::server, conflicts_with = "config")]
     pub controller_listen: Option<String>,
 
+    /// Serve a schema registry on this address
+    ///
+    /// The registry has Confluent's REST API, keeps its schemas in the topic _schemas, and has the
+    /// certificate and the logins of the first listener. With --cluster, the nodes take this port
+    /// and the following ones.
+    #[arg(long, value_name = "HOST:PORT", value_parser = values::server)]
+    pub registry: Option<String>,
+
     /// Stop when stdin ends: the node is one of --cluster
     #[arg(long, hide = true)]
     pub supervised: bool,

@@ -12,6 +12,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::args::Args;
 use super::ready;
+use super::settings::{self, REGISTRY_KEY};
 use crate::exit::{Ended, Hint as _};
 use crate::logging::LogArgs;
 use crate::signals::Signals;
@@ -23,6 +24,16 @@ pub use folder::refuse_cluster;
 
 const DATA: &str = "klog-cluster";
 
+/// The host and port of the first node's schema registry. The nodes report an invalid address.
+fn first_registry(args: &Args) -> anyhow::Result<Option<(String, u16)>> {
+    let configured = settings::entries(args)?.into_iter().rfind(|entry| entry.key == REGISTRY_KEY);
+    let address = args.registry.clone().or(configured.map(|entry| entry.value)).unwrap_or_default();
+    Ok(address
+        .trim()
+        .rsplit_once(':')
+        .and_then(|(host, port)| Some((host.to_owned(), port.parse().ok()?))))
+}
+
 /// Runs the nodes until a signal stops them.
 ///
 /// # Errors
@@ -31,19 +42,25 @@ pub async fn run(args: &Args, log: &LogArgs, count: u16) -> anyhow::Result<()> {
     let mut signals = Signals::install()?;
     let data = args.data_dir.clone().unwrap_or_else(|| PathBuf::from(DATA));
     let shared = Shared::load(args)?;
+    let registry = first_registry(args)?;
     let addresses = folder::prepare(&data, count, args.base_port, shared.as_ref())?;
     let program = std::env::current_exe().context("cannot find the program of klog")?;
     let (events, mut news) = mpsc::unbounded_channel();
     let (stop, stopping) = watch::channel(false);
     let mut nodes = tokio::task::JoinSet::new();
     for (id, own) in (1..=count).zip(addresses) {
+        // The files have them otherwise.
+        let mut settings = if shared.is_none() { args.set.clone() } else { Vec::new() };
+        if let Some((host, port)) = &registry {
+            let port = if *port == 0 { 0 } else { port.saturating_add(id - 1) };
+            settings.push((REGISTRY_KEY.to_owned(), format!("{host}:{port}")));
+        }
         let node = Node {
             id,
             program: program.clone(),
             data: data.clone(),
             options: log_options(log),
-            // The files have them otherwise.
-            settings: if shared.is_none() { args.set.clone() } else { Vec::new() },
+            settings,
             brokers: own.brokers,
             events: events.clone(),
             stopping: stopping.clone(),

@@ -27,6 +27,7 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
         StartError::Metrics(error) if is_taken(error) => {
             Some("--set klog.metrics.listener=127.0.0.1:0 selects a free port".into())
         }
+        StartError::Registry(error) => is_taken(error).then(|| "--registry 127.0.0.1:0 selects a free port".into()),
         StartError::Bind(_) | StartError::Metrics(_) | StartError::MetricsToken(_) | StartError::Sasl(_) => None,
         StartError::Dir(LogDirError::Properties { file, .. }) => file.parent().map(verify),
         StartError::Dir(LogDirError::Twice { .. } | LogDirError::SameId { .. }) => {

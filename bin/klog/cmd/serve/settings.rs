@@ -17,6 +17,9 @@ use super::{environment, neighbours};
 use crate::exit::{Hint as _, advise};
 use crate::output::{ListFormat, Row, Rows};
 
+/// The key that `--registry` sets.
+pub const REGISTRY_KEY: &str = "klog.schema.registry.listener";
+
 /// A larger file is not a broker's configuration.
 const MAX_BYTES: u64 = 1 << 20;
 
@@ -95,6 +98,7 @@ fn from_options(args: &Args) -> Vec<Entry> {
     let advertised = args.advertise.as_ref().filter(|at| !args.peers.contains(at));
     entries.extend(advertised.map(|at| entry("advertised.listeners", address(at))));
     entries.extend(args.data_dir.as_ref().map(|dir| entry("log.dirs", dir.display().to_string())));
+    entries.extend(args.registry.clone().map(|at| entry(REGISTRY_KEY, at)));
     entries.extend(args.node_id.map(|id| entry("node.id", id.to_string())));
     entries
 }

@@ -9,6 +9,7 @@ mod files;
 mod forensics;
 mod groups;
 mod messages;
+mod schemas;
 mod texts;
 mod tokens;
 
@@ -31,4 +32,6 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("metadata_files", files::metadata_files),
     ("forensics", forensics::forensics),
     ("connection", connection::connection),
+    ("schemas", schemas::schema),
+    ("registry", schemas::registry),
 ];

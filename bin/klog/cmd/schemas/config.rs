@@ -1,0 +1,117 @@
+//! `klog schemas config`
+
+use clap::builder::NonEmptyStringValueParser;
+use klog::registry::client::{RegistryClient, RegistryError};
+use klog::registry::{Level, Mode};
+use serde::Serialize;
+use serde_json::json;
+
+use super::Common;
+use crate::admin_args::Change;
+use crate::output::{Outcome, Row, Rows, or_dash};
+use crate::schemas::explain;
+
+/// Show or set the compatibility level and the mode
+#[derive(clap::Args, Debug)]
+#[command(after_long_help = "Examples:
+  klog schemas config
+  klog schemas config orders-value --compatibility FULL_TRANSITIVE")]
+pub struct Args {
+    /// The subject [default: the whole registry]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    subject: Option<String>,
+    /// Set the level: NONE, BACKWARD, FORWARD or FULL
+    ///
+    /// BACKWARD: a new version reads the records of the latest one. FORWARD: the latest version
+    /// reads the records of a new one. FULL: both. With _TRANSITIVE at the end, all versions count.
+    #[arg(long, value_name = "LEVEL")]
+    compatibility: Option<Level>,
+    /// Set the mode: READWRITE, READONLY, READONLY_OVERRIDE or IMPORT
+    #[arg(long)]
+    mode: Option<Mode>,
+    /// Set the mode IMPORT although schemas exist
+    #[arg(long, requires = "mode")]
+    force: bool,
+    /// Let the subject follow the registry's settings again
+    #[arg(long, requires = "subject", conflicts_with_all = ["compatibility", "mode"])]
+    reset: bool,
+    #[command(flatten)]
+    change: Change,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Serialize)]
+struct Setting {
+    setting: &'static str,
+    value: Option<String>,
+    /// `subject` or `registry`.
+    source: &'static str,
+}
+
+impl Row for Setting {
+    const HEADER: &'static [&'static str] = &["setting", "value", "source"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![self.setting.to_owned(), or_dash(&self.value), self.source.to_owned()]
+    }
+}
+
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    let (registry, subject) = (args.common.registry()?, args.subject.as_deref());
+    if args.compatibility.is_none() && args.mode.is_none() && !args.reset {
+        let mut rows = Rows::new(args.common.format);
+        let found = settings(&registry, subject).await.map_err(explain)?;
+        found.into_iter().try_for_each(|setting| rows.push(setting))?;
+        return rows.finish();
+    }
+    let dry_run = args.change.dry_run;
+    let mut outcome = Outcome::new(dry_run, args.common.format);
+    let whose = subject.map_or("the registry".to_owned(), |subject| format!("subject {subject}"));
+    let mut report = |setting: &str, value: Option<String>| {
+        let what =
+            format!("the {setting} of {whose} to {}", value.as_deref().unwrap_or("the registry's"));
+        let line = json!({ "subject": subject, "setting": setting, "value": value });
+        outcome.done(line, format!("set {what}"), format!("set {what}"))
+    };
+    if let Some(subject) = subject.filter(|_| args.reset) {
+        if !dry_run {
+            registry.reset(subject).await.map_err(explain)?;
+        }
+        return ["compatibility", "mode"].into_iter().try_for_each(|setting| report(setting, None));
+    }
+    // A read-only registry refuses a new level, so the level is set while it is writable.
+    let locks = matches!(args.mode, Some(Mode::Readonly | Mode::ReadonlyOverride));
+    for sets_mode in [!locks, locks] {
+        match (sets_mode, args.mode, args.compatibility) {
+            (true, Some(mode), _) => {
+                if !dry_run {
+                    registry.set_mode(subject, mode, args.force).await.map_err(explain)?;
+                }
+                report("mode", Some(mode.to_string()))?;
+            }
+            (false, _, Some(level)) => {
+                if !dry_run {
+                    registry.set_level(subject, level).await.map_err(explain)?;
+                }
+                report("compatibility", Some(level.to_string()))?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+async fn settings(
+    registry: &RegistryClient,
+    subject: Option<&str>,
+) -> Result<[Setting; 2], RegistryError> {
+    let setting = |setting, own: Option<String>, global| match own.filter(|_| subject.is_some()) {
+        Some(own) => Setting { setting, value: Some(own), source: "subject" },
+        None => Setting { setting, value: global, source: "registry" },
+    };
+    Ok([
+        setting("compatibility", registry.level(subject).await?, registry.level(None).await?),
+        setting("mode", registry.mode(subject).await?, registry.mode(None).await?),
+    ])
+}

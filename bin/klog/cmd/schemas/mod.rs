@@ -1,0 +1,71 @@
+//! `klog schemas`
+
+mod config;
+mod delete;
+mod read;
+mod submit;
+
+use clap::Subcommand;
+use klog::registry::client::RegistryClient;
+
+use crate::admin_args;
+use crate::logging::LogArgs;
+use crate::output::ListFormat;
+use crate::schemas::{RegistryOnlyArgs, no_registry};
+
+/// List, register and check the schemas in a schema registry
+///
+/// Works with every registry that has Confluent's REST API.
+#[derive(clap::Args, Debug)]
+#[command(
+    arg_required_else_help = true,
+    disable_help_subcommand = true,
+    after_long_help = "Examples:
+  klog schemas register orders-value order.avsc --registry http://127.0.0.1:8081
+  klog schemas list --profile production"
+)]
+pub struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand, Debug)]
+enum Command {
+    List(read::ListArgs),
+    Get(read::GetArgs),
+    Register(submit::RegisterArgs),
+    Check(submit::CheckArgs),
+    Delete(delete::Args),
+    Config(config::Args),
+}
+
+/// Options of every subcommand.
+#[derive(clap::Args, Debug)]
+struct Common {
+    /// How to print the result
+    #[arg(long, value_enum, default_value = "table", display_order = 700)]
+    format: ListFormat,
+    #[command(flatten)]
+    connection: RegistryOnlyArgs,
+}
+
+impl Common {
+    fn registry(&self) -> anyhow::Result<RegistryClient> {
+        self.connection.client()?.ok_or_else(|| no_registry("this command"))
+    }
+}
+
+pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    admin_args::run(log, dispatch(args.command))
+}
+
+async fn dispatch(command: Command) -> anyhow::Result<()> {
+    match command {
+        Command::List(args) => read::list(args).await,
+        Command::Get(args) => read::get(args).await,
+        Command::Register(args) => submit::register(args).await,
+        Command::Check(args) => submit::check(args).await,
+        Command::Delete(args) => delete::run(args).await,
+        Command::Config(args) => config::run(args).await,
+    }
+}

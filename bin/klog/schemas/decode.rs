@@ -1,0 +1,284 @@
+//! Decodes the keys and values of records to JSON, by the ids in them or with schemas from files.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, anyhow};
+use klog::registry::client::RegistryClient;
+use klog::schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
+use klog::schema::{Format, Mismatch, Schema};
+
+use super::{NamedSource, SchemaFile, no_registry};
+use crate::exit::usage;
+use crate::output::{count, message};
+use crate::record::{RecordView, printable_message};
+
+/// A schema that could not be fetched is asked for again after this time.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+/// Binary data without framing may seem to have any number of ids.
+const MAX_FAILURES: usize = 100_000;
+
+/// The options that decode records.
+#[derive(clap::Args, Clone, Debug)]
+#[command(next_help_heading = "Schemas")]
+pub struct DecodeArgs {
+    /// Print Avro, Protobuf and JSON Schema as JSON, using a registry
+    ///
+    /// klog decodes each key and value that names a schema, in Confluent's framing or in a header.
+    /// A record that cannot be decoded is reported and printed as it is; the exit code is then 1.
+    #[arg(long)]
+    pub decode: bool,
+
+    /// Decode values with the schema in a file, without a registry
+    ///
+    /// An .avsc, .proto or .json file. The records may have Confluent's framing or none.
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
+
+    /// The Protobuf message of --schema [default: the framed or first one]
+    #[arg(long, value_name = "NAME", requires = "schema")]
+    pub message: Option<String>,
+
+    /// Decode keys with the schema in a file
+    #[arg(long, value_name = "FILE")]
+    pub key_schema: Option<PathBuf>,
+
+    /// The Protobuf message of --key-schema
+    #[arg(long, value_name = "NAME", requires = "key_schema")]
+    pub key_message: Option<String>,
+
+    /// Resolve a name in a schema file with a file or a subject
+    ///
+    /// NAME is that of an Avro type, of a Protobuf import or in a $ref. May be repeated; a file
+    /// follows those that it refers to.
+    #[arg(long, value_name = "NAME=SOURCE", value_parser = NamedSource::parse)]
+    pub reference: Vec<NamedSource>,
+}
+
+impl DecodeArgs {
+    pub fn is_on(&self) -> bool {
+        self.decode
+            || self.schema.is_some()
+            || self.key_schema.is_some()
+            || !self.reference.is_empty()
+    }
+}
+
+/// Where the schema of a decoded key or value came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    Registry(SchemaId),
+    File,
+}
+
+/// For the key and the value: `Some` if it has become JSON.
+pub type Decoded = [Option<Origin>; 2];
+
+/// The key or the value.
+struct Side {
+    name: &'static str,
+    header: &'static str,
+    /// With the message that an option has chosen.
+    file: Option<(Schema, Option<Vec<usize>>)>,
+    json: Vec<u8>,
+}
+
+/// The framing of a key or value.
+struct Frame<'a> {
+    id: SchemaId,
+    /// What follows the id: the indexes of a Protobuf message, and without a header the data.
+    rest: &'a [u8],
+    is_in_header: bool,
+}
+
+pub struct Decoder {
+    /// `None` without --decode.
+    registry: Option<RegistryClient>,
+    schemas: HashMap<SchemaId, Schema>,
+    failures: HashMap<SchemaId, (String, Instant)>,
+    /// While the registry is down, further ids fail without another wait.
+    outage: Option<(String, Instant)>,
+    sides: [Side; 2],
+    undecoded: u64,
+}
+
+/// Whether `--decode` would look for a schema of the value.
+pub fn is_framed(record: &RecordView<'_>) -> bool {
+    record.value.is_some_and(|value| frame(record, VALUE_HEADER, value).is_some())
+}
+
+fn frame<'a>(record: &RecordView<'a>, header: &str, bytes: &'a [u8]) -> Option<Frame<'a>> {
+    let named = record.headers.iter().rfind(|(name, _)| *name == header.as_bytes());
+    match named.and_then(|(_, value)| framing::split_header((*value)?)) {
+        Some((id, rest)) => Some(Frame { id, rest, is_in_header: true }),
+        None => {
+            framing::split_prefix(bytes).map(|(id, rest)| Frame { id, rest, is_in_header: false })
+        }
+    }
+}
+
+impl Decoder {
+    /// # Errors
+    /// A schema file is unusable, or an option needs a registry.
+    pub async fn new(
+        args: &DecodeArgs,
+        registry: Option<RegistryClient>,
+    ) -> anyhow::Result<Decoder> {
+        if args.decode && registry.is_none() {
+            return Err(no_registry("--decode"));
+        }
+        if !args.reference.is_empty() && args.schema.is_none() && args.key_schema.is_none() {
+            return Err(usage("--reference needs --schema or --key-schema"));
+        }
+        let side = async |name, header, path: &Option<PathBuf>, message: &Option<String>| {
+            let mut side = Side { name, header, file: None, json: Vec::new() };
+            if let Some(path) = path {
+                let schema =
+                    SchemaFile::load(path, None, &args.reference, registry.as_ref()).await?.schema;
+                let chosen = schema.message_path(message.as_deref());
+                let chosen = chosen
+                    .with_context(|| format!("cannot choose a message of {}", path.display()))?;
+                side.file = Some((schema, message.is_some().then_some(chosen)));
+            }
+            anyhow::Ok(side)
+        };
+        let key = side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?;
+        let value = side("value", VALUE_HEADER, &args.schema, &args.message).await?;
+        Ok(Decoder {
+            registry: registry.filter(|_| args.decode),
+            schemas: HashMap::new(),
+            failures: HashMap::new(),
+            outage: None,
+            sides: [key, value],
+            undecoded: 0,
+        })
+    }
+
+    /// The next schema that [`Self::fetch`] must get before the record is decoded.
+    pub fn missing(&self, record: &RecordView<'_>) -> Option<SchemaId> {
+        self.registry.as_ref()?;
+        let sides =
+            self.sides.iter().zip([record.key, record.value]).filter(|(it, _)| it.file.is_none());
+        let mut ids =
+            sides.filter_map(|(side, bytes)| Some(frame(record, side.header, bytes?)?.id));
+        let has_failed =
+            |id| self.failures.get(&id).is_some_and(|(_, at)| at.elapsed() < RETRY_AFTER);
+        ids.find(|id| !self.schemas.contains_key(id) && !has_failed(*id))
+    }
+
+    /// Gets the schemas of a record. A failure is reported with each record that it concerns.
+    pub async fn fetch(&mut self, record: &RecordView<'_>) {
+        // One for the key and one for the value.
+        for _ in 0..2 {
+            let (Some(id), Some(registry)) = (self.missing(record), &self.registry) else { return };
+            let cause = match &self.outage {
+                Some((cause, since)) if since.elapsed() < RETRY_AFTER => cause.clone(),
+                _ => {
+                    match async { registry.parse("", &registry.definition(id).await?).await }.await
+                    {
+                        Ok(schema) => {
+                            self.schemas.insert(id, schema);
+                            continue;
+                        }
+                        Err(error) => {
+                            self.outage =
+                                error.is_outage().then(|| (error.to_string(), Instant::now()));
+                            error.to_string()
+                        }
+                    }
+                }
+            };
+            if self.failures.len() >= MAX_FAILURES {
+                self.failures.clear();
+            }
+            self.failures.insert(id, (cause, Instant::now()));
+        }
+    }
+
+    /// The record with JSON for each side that can be decoded. Reports the sides that cannot.
+    pub fn decode<'a>(&'a mut self, record: &RecordView<'a>) -> (RecordView<'a>, Decoded) {
+        let (mut decoded, mut has_failed) = ([None; 2], false);
+        for (at, bytes) in [record.key, record.value].into_iter().enumerate() {
+            let Some(bytes) = bytes else { continue };
+            let frame = frame(record, self.sides[at].header, bytes);
+            decoded[at] = self.side(at, bytes, frame).unwrap_or_else(|cause| {
+                let RecordView { topic, partition, offset, .. } = record;
+                let side = self.sides[at].name;
+                let text = format!(
+                    "klog: cannot decode the {side} at {topic}[{partition}]@{offset}: {cause}"
+                );
+                message(printable_message(&text));
+                has_failed = true;
+                None
+            });
+        }
+        self.undecoded += u64::from(has_failed);
+        let json = |at: usize| decoded[at].map(|_| &*self.sides[at].json);
+        let (key, value) = (json(0).or(record.key), json(1).or(record.value));
+        (RecordView { key, value, ..record.clone() }, decoded)
+    }
+
+    fn side(
+        &mut self,
+        at: usize,
+        bytes: &[u8],
+        frame: Option<Frame>,
+    ) -> Result<Option<Origin>, String> {
+        let Side { file, json, header, .. } = &mut self.sides[at];
+        if let Some((schema, message)) = file {
+            let framed =
+                frame.map(|frame| decode_framed(schema, message.as_deref(), &frame, bytes, json));
+            // Avro without framing may begin like an id.
+            if !matches!(framed, Some(Ok(()))) {
+                json.clear();
+                let bare = schema.decode(message.as_deref().unwrap_or(&[0]), bytes, json);
+                bare.or_else(|mismatch| framed.unwrap_or(Err(mismatch)))
+                    .map_err(|it| it.to_string())?;
+            }
+            return Ok(Some(Origin::File));
+        }
+        let Some(frame) = frame.filter(|_| self.registry.is_some()) else {
+            // Keys are often plain text or numbers beside values with a schema.
+            let is_binary = || bytes.first() == Some(&0) || str::from_utf8(bytes).is_err();
+            return match self.registry.is_some() && *header == VALUE_HEADER && is_binary() {
+                true => {
+                    Err("it does not begin with a schema id; --schema FILE needs none".to_owned())
+                }
+                false => Ok(None),
+            };
+        };
+        let id = frame.id;
+        let Some(schema) = self.schemas.get(&id) else {
+            let cause = self.failures.get(&id).map_or("it was not fetched", |(cause, _)| cause);
+            return Err(format!("cannot get schema {id}: {cause}"));
+        };
+        let decoded = decode_framed(schema, None, &frame, bytes, json);
+        decoded.map(|()| Some(Origin::Registry(id))).map_err(|it| format!("with schema {id}: {it}"))
+    }
+
+    /// # Errors
+    /// If a record was not decoded.
+    pub fn finish(&self) -> anyhow::Result<()> {
+        match self.undecoded {
+            0 => Ok(()),
+            undecoded => Err(anyhow!("cannot decode {}", count(undecoded, "record"))),
+        }
+    }
+}
+
+fn decode_framed(
+    schema: &Schema,
+    chosen: Option<&[usize]>,
+    frame: &Frame<'_>,
+    whole: &[u8],
+    json: &mut Vec<u8>,
+) -> Result<(), Mismatch> {
+    let mut rest = frame.rest;
+    let framed = match schema.format() {
+        Format::Protobuf => framing::take_message_path(&mut rest)?,
+        Format::Avro | Format::Json => Vec::new(),
+    };
+    json.clear();
+    schema.decode(chosen.unwrap_or(&framed), if frame.is_in_header { whole } else { rest }, json)
+}

@@ -1,0 +1,192 @@
+//! What all handlers share: parameters, rights, and finding the version that a path names.
+
+use percent_encoding::percent_decode_str;
+use serde_json::{Value, json};
+
+use super::{ApiError, Outcome, Request};
+use crate::auth::Operation;
+use crate::registry::imports::{context_of, qualified};
+use crate::registry::state::Version;
+use crate::registry::{Mode, State};
+
+const MAX_SUBJECT_BYTES: usize = 1000;
+
+/// What an ACL for the registry names. Kafka's ACLs know no subjects, so topics stand for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resource<'a> {
+    Cluster,
+    Topic(&'a str),
+}
+
+impl Resource<'_> {
+    /// `orders-key`, `orders-value` and `orders` belong to the topic `orders`.
+    fn of(subject: Option<&str>) -> Resource<'_> {
+        let topic = |it| ["-key", "-value"].iter().find_map(|end| str::strip_suffix(it, end));
+        subject.map_or(Resource::Cluster, |it| Resource::Topic(topic(it).unwrap_or(it)))
+    }
+}
+
+/// The rights of the client of a request.
+pub trait Rights: Send + Sync {
+    /// Whether the client may do what it asks for. The audit log gets a refusal.
+    fn allows(&self, operation: Operation, resource: Resource<'_>) -> bool;
+
+    /// Whether a list may show the resource to the client.
+    fn shows(&self, resource: Resource<'_>) -> bool;
+}
+
+pub(super) struct Call<'a> {
+    pub state: &'a State,
+    pub request: &'a Request,
+    rights: &'a dyn Rights,
+    parameters: Vec<(String, String)>,
+}
+
+pub(super) fn decoded(text: &str) -> Result<String, ApiError> {
+    let decoded = percent_decode_str(text).decode_utf8().map(String::from);
+    decoded.map_err(|_| ApiError::BadRequest("the address is not UTF-8".to_owned()))
+}
+
+impl<'a> Call<'a> {
+    pub fn new(
+        state: &'a State,
+        request: &'a Request,
+        rights: &'a dyn Rights,
+    ) -> Result<Call<'a>, ApiError> {
+        let parameter = |pair: &str| {
+            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+            Ok((decoded(name)?, decoded(&value.replace('+', " "))?))
+        };
+        let parameters =
+            request.query.split('&').map(parameter).collect::<Result<_, ApiError>>()?;
+        Ok(Call { state, request, rights, parameters })
+    }
+
+    pub fn parameters<'b>(&'b self, name: &'b str) -> impl Iterator<Item = &'b str> {
+        self.parameters.iter().filter(move |(it, _)| it == name).map(|(_, value)| value.as_str())
+    }
+
+    pub fn parameter<'b>(&'b self, name: &'b str) -> Option<&'b str> {
+        self.parameters(name).next()
+    }
+
+    pub fn flag(&self, name: &str) -> bool {
+        self.parameter(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    }
+
+    /// The part of a list that `offset` and `limit` select.
+    pub fn paged<T>(&self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
+        let number = |name| self.parameter(name).and_then(|text| text.parse::<usize>().ok());
+        let (offset, limit) = (number("offset").unwrap_or(0), number("limit").filter(|it| *it > 0));
+        items.into_iter().skip(offset).take(limit.unwrap_or(usize::MAX))
+    }
+
+    pub fn page(&self, items: impl IntoIterator<Item = impl Into<Value>>) -> Outcome {
+        Value::from_iter(self.paged(items)).into()
+    }
+
+    /// `None` is the whole registry.
+    pub fn require(&self, operation: Operation, subject: Option<&str>) -> Result<(), ApiError> {
+        let resource = Resource::of(subject);
+        if self.rights.allows(operation, resource) {
+            return Ok(());
+        }
+        let resource = match resource {
+            Resource::Cluster => "the cluster".to_owned(),
+            Resource::Topic(name) => format!("topic {name}"),
+        };
+        Err(ApiError::Forbidden { right: format!("{operation:?}"), resource })
+    }
+
+    /// The subject that a path names, if it is valid and the client has the right on it.
+    pub fn subject(&self, operation: Operation, name: &str) -> Result<String, ApiError> {
+        let subject = qualified("", name);
+        let is_reserved =
+            matches!(&subject[context_of(&subject).len()..], "" | "__GLOBAL" | "__EMPTY");
+        if is_reserved || subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
+            return Err(ApiError::InvalidSubject);
+        }
+        self.require(operation, Some(&subject))?;
+        Ok(subject)
+    }
+
+    pub fn shows(&self, version: &Version) -> bool {
+        self.rights.shows(Resource::of(Some(&version.subject)))
+    }
+
+    pub fn require_writable(&self, subject: Option<&str>) -> Result<Mode, ApiError> {
+        match self.state.mode(subject) {
+            mode @ (Mode::Readonly | Mode::ReadonlyOverride) => {
+                Err(ApiError::WrongMode { mode, action: "changes" })
+            }
+            mode @ (Mode::Readwrite | Mode::Import) => Ok(mode),
+        }
+    }
+
+    /// The versions of a subject, the oldest first; never empty.
+    pub fn existing(
+        &self,
+        subject: &str,
+        with_deleted: bool,
+    ) -> Result<Vec<&'a Version>, ApiError> {
+        let all = self.state.versions_of(subject).filter(|it| with_deleted || !it.deleted);
+        let all = Some(Vec::from_iter(all)).filter(|all| !all.is_empty());
+        all.ok_or_else(|| ApiError::NoSuchSubject { subject: subject.to_owned() })
+    }
+
+    /// `at` is a number, or `latest` or -1.
+    pub fn find(
+        &self,
+        subject: &str,
+        at: &str,
+        with_deleted: bool,
+    ) -> Result<&'a Version, ApiError> {
+        let counts = |it: &&Version| with_deleted || !it.deleted;
+        let version = match at.parse() {
+            _ if at.trim().eq_ignore_ascii_case("latest") => None,
+            Ok(-1) => None,
+            Ok(version @ 1..) => Some(version),
+            _ => return Err(ApiError::InvalidVersion),
+        };
+        let latest = self.state.versions_of(subject).rfind(counts);
+        let latest =
+            latest.ok_or_else(|| ApiError::NoSuchSubject { subject: subject.to_owned() })?;
+        let Some(version) = version else { return Ok(latest) };
+        self.state
+            .version(subject, version)
+            .filter(counts)
+            .ok_or(ApiError::NoSuchVersion { version })
+    }
+
+    /// The text in the form that the parameter `format` asks for.
+    pub fn text_of(&self, version: &Version) -> Result<String, ApiError> {
+        let Version { subject, definition, .. } = version;
+        let serialized = match self.parameter("format") {
+            Some("serialized") => self.state.parse(subject, definition)?.serialized(),
+            _ => None,
+        };
+        Ok(serialized.unwrap_or_else(|| definition.schema.clone()))
+    }
+
+    /// The definition, without its place.
+    pub fn definition_of(&self, version: &Version) -> Result<Value, ApiError> {
+        let mut body = json!(version.definition);
+        body["schema"] = self.text_of(version)?.into();
+        if self.request.accepts_new_fields {
+            body["guid"] = version.guid.to_string().into();
+            body["schemaType"] = json!(version.definition.schema_type);
+        }
+        Ok(body)
+    }
+
+    pub fn describe(&self, version: &Version) -> Result<Value, ApiError> {
+        let mut body = self.definition_of(version)?;
+        body["subject"] = (*version.subject).into();
+        body["version"] = version.version.into();
+        body["id"] = version.id.into();
+        if self.request.accepts_new_fields {
+            body["deleted"] = version.deleted.into();
+        }
+        Ok(body)
+    }
+}

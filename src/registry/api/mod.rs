@@ -1,0 +1,116 @@
+//! Confluent's REST API as a function: a request and a state give an answer, and the records that
+//! must be in the topic before the client gets that answer.
+
+mod call;
+mod config;
+mod delete;
+mod error;
+mod read;
+mod register;
+#[cfg(test)]
+mod tests;
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+
+pub use self::call::{Resource, Rights};
+pub use self::error::ApiError;
+
+use self::call::{Call, decoded};
+use super::State;
+use super::records::Change;
+
+/// An HTTP request.
+#[derive(Clone, Debug, Default)]
+pub struct Request {
+    pub method: String,
+    /// With percent escapes, like the query.
+    pub path: String,
+    pub query: String,
+    pub body: Bytes,
+    /// Whether the client says that it ignores unknown fields. Old Java clients fail on them.
+    pub accepts_new_fields: bool,
+}
+
+impl Request {
+    /// Whether the request asks for the schema of an id. That answer never becomes wrong.
+    pub fn is_by_id(&self) -> bool {
+        let id =
+            ["/schemas/ids/", "/schemas/guids/"].iter().find_map(|it| self.path.strip_prefix(it));
+        self.method == "GET" && id.is_some_and(|id| !id.contains('/'))
+    }
+}
+
+#[derive(Debug, PartialEq)]
+pub enum Body {
+    Json(Value),
+    /// The text of a schema.
+    Text(String),
+}
+
+/// The answer to a request that succeeds once `changes` are in the topic.
+#[derive(Debug)]
+pub struct Outcome {
+    pub body: Body,
+    pub changes: Vec<Change>,
+}
+
+impl Outcome {
+    fn new(body: Value, changes: Vec<Change>) -> Outcome {
+        Outcome { body: Body::Json(body), changes }
+    }
+}
+
+impl From<Value> for Outcome {
+    fn from(body: Value) -> Outcome {
+        Outcome::new(body, Vec::new())
+    }
+}
+
+/// The table of what is served.
+///
+/// # Errors
+/// See [`ApiError`].
+pub fn answer(state: &State, request: &Request, rights: &dyn Rights) -> Result<Outcome, ApiError> {
+    let segments = request.path.split('/').filter(|segment| !segment.is_empty());
+    let segments: Vec<String> = segments.map(decoded).collect::<Result<_, _>>()?;
+    let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
+    let call = Call::new(state, request, rights)?;
+    let method = if request.method == "HEAD" { "GET" } else { request.method.as_str() };
+    match (method, &segments[..]) {
+        ("GET" | "POST", []) => Ok(json!({}).into()),
+        ("GET", ["contexts"]) => call.contexts(),
+        ("GET", ["schemas"]) => call.schemas(),
+        ("GET", ["schemas", "types"]) => Ok(json!(["JSON", "PROTOBUF", "AVRO"]).into()),
+        ("GET", ["schemas", "guids", guid]) => call.by_guid(guid),
+        ("GET", ["schemas", "ids", id]) => call.by_id(id),
+        ("GET", ["schemas", "ids", id, "schema"]) => call.text_by_id(id),
+        ("GET", ["schemas", "ids", id, "subjects"]) => call.subjects_of_id(id),
+        ("GET", ["schemas", "ids", id, "versions"]) => call.versions_of_id(id),
+        ("GET", ["subjects"]) => call.subjects(),
+        ("POST", ["subjects", subject]) => call.look_up(subject),
+        ("DELETE", ["subjects", subject]) => call.delete_subject(subject),
+        ("GET", ["subjects", subject, "metadata"]) => call.latest_with_metadata(subject),
+        ("GET", ["subjects", subject, "versions"]) => call.versions(subject),
+        ("POST", ["subjects", subject, "versions"]) => call.register(subject),
+        ("GET", ["subjects", subject, "versions", at]) => call.version(subject, at),
+        ("DELETE", ["subjects", subject, "versions", at]) => call.delete_version(subject, at),
+        ("GET", ["subjects", subject, "versions", at, "schema"]) => call.text(subject, at),
+        ("GET", ["subjects", subject, "versions", at, "referencedby"]) => {
+            call.referrers(subject, at)
+        }
+        ("POST", ["compatibility", "subjects", subject, "versions", at @ ..]) if at.len() < 2 => {
+            call.check(subject, at.first().copied())
+        }
+        (_, ["config", subject @ ..]) if subject.len() < 2 => {
+            call.config(method, subject.first().copied())
+        }
+        (_, ["mode", subject @ ..]) if subject.len() < 2 => {
+            call.mode(method, subject.first().copied())
+        }
+        (_, ["subjects" | "schemas"] | ["subjects", _] | ["subjects", _, "versions"]) => {
+            Err(ApiError::WrongMethod)
+        }
+        _ => Err(ApiError::NoSuchPath),
+    }
+}

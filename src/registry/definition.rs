@@ -1,0 +1,69 @@
+//! What an id stands for: the text of a schema, its references and its annotations.
+
+use md5::Md5;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+
+use crate::schema::framing::Guid;
+use crate::schema::{Format, Schema};
+
+/// serde uses the fields of Confluent's API and records.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Definition {
+    #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Format::is_avro")]
+    pub schema_type: Format,
+    #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Vec::is_empty")]
+    pub references: Vec<Reference>,
+    /// Stored for clients; the registry does not interpret it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<Value>,
+    /// The same: clients run the rules.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule_set: Option<Value>,
+    pub schema: String,
+}
+
+/// Says which version of which subject a name in a schema means.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Reference {
+    pub name: String,
+    pub subject: String,
+    pub version: i32,
+}
+
+/// Equal for definitions that differ only in layout.
+pub(super) type Fingerprint = [u8; 32];
+
+/// Clients send null for what they do not set.
+fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    from: D,
+) -> Result<T, D::Error> {
+    Option::deserialize(from).map(Option::unwrap_or_default)
+}
+
+impl Definition {
+    /// The id that headers carry. For a schema without annotations it is Confluent's: the MD5 of
+    /// the text and the references.
+    pub(super) fn guid(&self) -> Guid {
+        let mut hash = Md5::new_with_prefix(&self.schema);
+        for Reference { name, subject, version } in &self.references {
+            hash.update(name);
+            hash.update(subject);
+            hash.update(version.to_be_bytes());
+        }
+        self.metadata.iter().chain(&self.rule_set).for_each(|it| hash.update(it.to_string()));
+        Guid(hash.finalize().into())
+    }
+
+    /// Covers the text and the references of `parsed`, which is this definition.
+    pub(super) fn fingerprint(&self, parsed: &Schema, normalize: bool) -> Fingerprint {
+        let mut references = Vec::from_iter(&self.references);
+        references.sort();
+        references.dedup();
+        // The keys of a JSON object have no order.
+        let text = parsed.canonical(normalize || self.schema_type == Format::Json);
+        Sha256::digest(serde_json::json!([self.schema_type, references, text]).to_string()).into()
+    }
+}

@@ -1,0 +1,316 @@
+//! Runs the registry on one node. No node is its leader: the partition's leader orders the writes.
+//!
+//! A node that has read the topic up to offset N appends with the producer id `BASE + N` and
+//! sequence 0. The first such batch wins. The partition takes any other for a duplicate or for out
+//! of order, so its node reads on and decides again. That is a compare-and-append which needs
+//! nothing but Kafka's idempotent producer.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::sync::{Mutex, Semaphore};
+use tokio::time::{Instant, timeout_at};
+
+use super::api::{self, ApiError, Body, Outcome, Request, Rights};
+use super::records::Change;
+use super::{State, TOPIC};
+use crate::base::{ErrorCode, Millis, Offset, TopicId, with_causes};
+use crate::record::{
+    AnyBatch, Batch, BatchBuilder, BatchOptions, BatchProducer, MAX_DECOMPRESSED_BYTES, split_any,
+};
+
+/// Far above the ids that a controller gives to producers.
+const BASE_PRODUCER_ID: i64 = 1 << 62;
+/// How long a request waits for the topic. Clients give up after 30 s or more.
+const PATIENCE: Duration = Duration::from_secs(20);
+/// How long the request for a known id waits, before the node answers from what it has read.
+const PATIENCE_BY_ID: Duration = Duration::from_secs(1);
+const FIRST_PAUSE: Duration = Duration::from_millis(2);
+const LONGEST_PAUSE: Duration = Duration::from_millis(200);
+/// The requests that parse and compare schemas at the same time.
+const WORKERS: usize = 4;
+
+/// Why the topic cannot be read or written.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum StoreError {
+    #[error("{}", .0.name())]
+    Code(ErrorCode),
+    /// Another attempt may succeed.
+    #[error("{0}")]
+    Unreachable(String),
+    /// An operator has to act.
+    #[error("{0}")]
+    Unusable(String),
+}
+
+/// The end of the committed records.
+#[derive(Clone, Copy, Debug)]
+pub struct TopicEnd {
+    pub topic: TopicId,
+    pub offset: Offset,
+}
+
+/// Partition 0 of the topic, wherever its leader is.
+pub trait Store: Send + Sync + 'static {
+    /// Asks the leader, so the end includes every acknowledged record. Creates a missing topic.
+    fn end(&self) -> impl Future<Output = Result<TopicEnd, StoreError>> + Send;
+
+    /// The log start offset, and committed batches from `from` or that start on.
+    fn read(
+        &self,
+        from: Offset,
+    ) -> impl Future<Output = Result<(Offset, Bytes), StoreError>> + Send;
+
+    /// Appends with `acks=all`.
+    fn append(&self, batch: &Batch) -> impl Future<Output = Result<(), StoreError>> + Send;
+
+    fn now(&self) -> Millis;
+}
+
+/// The state after the records before `next`.
+#[derive(Clone, Default)]
+struct Replayed {
+    state: State,
+    topic: Option<TopicId>,
+    next: i64,
+    /// The producer id and checksum of the batch that this node is appending.
+    awaited: Option<(i64, u32)>,
+    has_awaited: bool,
+}
+
+pub struct Registry<S> {
+    store: S,
+    /// For requests that do not wait for the topic.
+    newest: parking_lot::Mutex<Replayed>,
+    reading: Mutex<()>,
+    writing: Mutex<()>,
+    workers: Semaphore,
+}
+
+impl<S: Store> Registry<S> {
+    pub fn new(store: S) -> Registry<S> {
+        let (reading, writing, workers) = (Mutex::new(()), Mutex::new(()), Semaphore::new(WORKERS));
+        Registry { store, newest: Default::default(), reading, writing, workers }
+    }
+
+    /// Reads the topic, so that the first request need not.
+    ///
+    /// # Errors
+    /// The topic is unavailable or unusable.
+    pub async fn load(&self) -> Result<State, ApiError> {
+        Ok(self.current(Instant::now() + PATIENCE).await?.state)
+    }
+
+    /// # Errors
+    /// See [`ApiError`]. After `Unavailable`, a change may still take effect.
+    pub async fn answer(
+        &self,
+        request: Request,
+        rights: Arc<dyn Rights>,
+    ) -> Result<Body, ApiError> {
+        let (request, start) = (Arc::new(request), Instant::now());
+        let decide = |state: State| self.decide(state, request.clone(), rights.clone());
+        let mut early = None;
+        // Consumers keep decoding while the topic has no leader.
+        if request.is_by_id() {
+            early = self.current(start + PATIENCE_BY_ID).await.ok();
+            let known = self.newest.lock().state.clone();
+            if early.is_none()
+                && let Ok(outcome) = decide(known).await
+            {
+                return Ok(outcome.body);
+            }
+        }
+        let deadline = start + PATIENCE;
+        let mut seen = match early {
+            Some(seen) => seen,
+            None => self.current(deadline).await?,
+        };
+        let mut outcome = decide(seen.state.clone()).await?;
+        if outcome.changes.is_empty() {
+            return Ok(outcome.body);
+        }
+        let busy = |_| ApiError::Unavailable("earlier changes are still waiting".to_owned());
+        let _writing = timeout_at(deadline, self.writing.lock()).await.map_err(busy)?;
+        loop {
+            let newest = self.newest.lock().clone();
+            if (newest.topic, newest.next) != (seen.topic, seen.next) {
+                outcome = decide(newest.state.clone()).await?;
+                seen = newest;
+            }
+            if outcome.changes.is_empty() || self.append(&seen, &outcome.changes, deadline).await? {
+                return Ok(outcome.body);
+            }
+        }
+    }
+
+    async fn decide(
+        &self,
+        state: State,
+        request: Arc<Request>,
+        rights: Arc<dyn Rights>,
+    ) -> Result<Outcome, ApiError> {
+        // A read by id parses nothing, and must not wait behind long comparisons.
+        if request.is_by_id() && !request.query.contains("format") {
+            return api::answer(&state, &request, &*rights);
+        }
+        let _worker = self.workers.acquire().await;
+        let answer = tokio::task::spawn_blocking(move || api::answer(&state, &request, &*rights));
+        answer.await.map_err(|error| ApiError::Store(error.to_string()))?
+    }
+
+    /// Appends directly after `seen`. Returns false if another node was first.
+    async fn append(
+        &self,
+        seen: &Replayed,
+        changes: &[Change],
+        deadline: Instant,
+    ) -> Result<bool, ApiError> {
+        let producer =
+            BatchProducer { id: BASE_PRODUCER_ID + seen.next, epoch: 0, base_sequence: 0 };
+        let batch =
+            batch_of(changes, producer, self.store.now()).ok_or(ApiError::RecordTooLarge)?;
+        {
+            let _reading = self.reading.lock().await;
+            let mut newest = self.newest.lock();
+            (newest.awaited, newest.has_awaited) = (Some((producer.id, batch.header().crc)), false);
+        }
+        // Only the log tells whose batch won, also after a lost response.
+        retry(deadline, || async {
+            let appended = self.store.append(&batch).await;
+            if let Err(error) = &appended
+                && is_final(error)
+            {
+                return Err(error.clone());
+            }
+            let after = self.catch_up().await?;
+            if (after.topic, after.next) != (seen.topic, seen.next) {
+                return Ok(after.has_awaited);
+            }
+            Err(appended.err().unwrap_or(StoreError::Code(ErrorCode::OffsetNotAvailable)))
+        })
+        .await
+    }
+
+    async fn current(&self, deadline: Instant) -> Result<Replayed, ApiError> {
+        retry(deadline, || self.catch_up()).await
+    }
+
+    async fn catch_up(&self) -> Result<Replayed, StoreError> {
+        let before = self.newest.lock().clone();
+        let TopicEnd { topic, offset: end } = self.store.end().await?;
+        if (before.topic, before.next) == (Some(topic), end.get()) {
+            return Ok(before);
+        }
+        let _reading = self.reading.lock().await;
+        let mut replayed = self.newest.lock().clone();
+        let has_shrunk = end.get() < before.next && replayed.next == before.next;
+        if replayed.topic != Some(topic) || has_shrunk {
+            if replayed.next > 0 {
+                tracing::warn!("{TOPIC} was replaced or has lost records; reading it again");
+            }
+            let mut state = State::default();
+            state.replay(Change::HighestId(replayed.state.highest_id()));
+            replayed = Replayed { state, topic: Some(topic), next: 0, ..replayed };
+        }
+        while replayed.next < end.get() {
+            let (start, bytes) = self.store.read(Offset::new(replayed.next)).await?;
+            let from = replayed.next;
+            replayed.next = from.max(start.get());
+            let replay = tokio::task::spawn_blocking(move || replayed.replay(bytes));
+            replayed =
+                replay.await.map_err(|error| StoreError::Unreachable(error.to_string()))??;
+            if replayed.next == from {
+                return Err(StoreError::Code(ErrorCode::OffsetNotAvailable));
+            }
+            // A request that runs out of time leaves its progress to the next one.
+            *self.newest.lock() = replayed.clone();
+        }
+        *self.newest.lock() = replayed.clone();
+        Ok(replayed)
+    }
+}
+
+impl Replayed {
+    fn replay(mut self, bytes: Bytes) -> Result<Replayed, StoreError> {
+        // A fetch may end within a batch.
+        for batch in split_any(bytes).map_while(Result::ok) {
+            let at = self.next;
+            let damaged = |error: &dyn std::error::Error| {
+                StoreError::Unusable(format!("damage at offset {at}: {}", with_causes(error)))
+            };
+            batch.check_crc().map_err(|error| damaged(&error))?;
+            let header = if let AnyBatch::V2(batch) = &batch { Some(batch.header()) } else { None };
+            self.has_awaited |=
+                header.is_some_and(|it| self.awaited == Some((it.producer_id, it.crc)));
+            if !header.is_some_and(|it| it.is_control()) {
+                for record in batch.records(MAX_DECOMPRESSED_BYTES).map_err(|it| damaged(&it))? {
+                    let record = record.map_err(|error| damaged(&error))?;
+                    if record.offset >= at {
+                        self.apply(record.offset, record.key.as_deref(), record.value.as_deref());
+                    }
+                }
+            }
+            self.next = at.max(batch.last_offset() + 1);
+        }
+        Ok(self)
+    }
+
+    fn apply(&mut self, offset: i64, key: Option<&[u8]>, value: Option<&[u8]>) {
+        let change = Change::parse(key.unwrap_or_default(), value).unwrap_or_else(|error| {
+            let (kind, column) = (error.classify(), error.column());
+            tracing::warn!(
+                offset,
+                ?kind,
+                column,
+                "skipped a record of {TOPIC} that klog cannot read"
+            );
+            Change::salvage(value)
+        });
+        change.into_iter().for_each(|change| self.state.replay(change));
+    }
+}
+
+fn batch_of(changes: &[Change], producer: BatchProducer, now: Millis) -> Option<Batch> {
+    let mut builder = BatchBuilder::new(BatchOptions { producer, ..BatchOptions::default() });
+    for (key, value) in changes.iter().map(Change::to_record) {
+        builder.append(now.0, Some(&key), value.as_deref(), []).ok()?;
+    }
+    Batch::new(builder.build().ok()?).ok()
+}
+
+fn is_final(error: &StoreError) -> bool {
+    use ErrorCode::{MessageTooLarge, RecordListTooLarge, TopicAuthorizationFailed};
+    matches!(
+        error,
+        StoreError::Unusable(_)
+            | StoreError::Code(MessageTooLarge | RecordListTooLarge | TopicAuthorizationFailed)
+    )
+}
+
+async fn retry<T, F: Future<Output = Result<T, StoreError>>>(
+    deadline: Instant,
+    attempt: impl Fn() -> F,
+) -> Result<T, ApiError> {
+    let (mut pause, mut cause) = (FIRST_PAUSE, "its leader does not answer".to_owned());
+    while Instant::now() < deadline {
+        match timeout_at(deadline, attempt()).await {
+            Ok(Ok(done)) => return Ok(done),
+            Ok(Err(StoreError::Code(
+                ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge,
+            ))) => {
+                return Err(ApiError::RecordTooLarge);
+            }
+            Ok(Err(StoreError::Code(ErrorCode::TopicAuthorizationFailed))) => {
+                return Err(ApiError::Store("the brokers need Read and Write on it".to_owned()));
+            }
+            Ok(Err(error)) if is_final(&error) => return Err(ApiError::Store(error.to_string())),
+            Ok(Err(error)) => cause = error.to_string(),
+            Err(_) => break,
+        }
+        tokio::time::sleep(pause).await;
+        pause = LONGEST_PAUSE.min(2 * pause);
+    }
+    Err(ApiError::Unavailable(cause))
+}

@@ -1,0 +1,63 @@
+//! Avro. apache-avro parses and checks a schema; [`types`] flattens the result into a table.
+//! The codecs walk that table between bytes and JSON text, without a tree of values in between.
+
+mod canonical;
+mod compatibility;
+mod decode;
+mod encode;
+mod logical;
+#[cfg(test)]
+mod tests;
+mod types;
+
+use self::types::{Type, Types};
+use super::json::{Json, schema_value};
+use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
+
+pub struct AvroSchema {
+    types: Types,
+    canonical: String,
+}
+
+impl AvroSchema {
+    pub fn parse(text: &str, imports: &[Import]) -> Result<AvroSchema, InvalidSchema> {
+        let imports = imports.iter().map(|import| schema_value(Format::Avro, &import.text));
+        let imports = imports.collect::<Result<_, _>>()?;
+        let own = schema_value(Format::Avro, text)?;
+        let canonical = canonical::text(&own);
+        Ok(AvroSchema { types: Types::parse(imports, own)?, canonical })
+    }
+
+    pub fn canonical(&self) -> &str {
+        &self.canonical
+    }
+
+    pub fn name(&self) -> Option<&str> {
+        self.types[self.types.root].name().map(|name| name.full.as_str())
+    }
+
+    pub fn check_defaults(&self) -> Result<(), InvalidSchema> {
+        for one in self.types.iter() {
+            let Type::Record(record) = one else { continue };
+            for field in record.fields.iter().filter(|field| field.default.is_some()) {
+                encode::check_default(&self.types, field).map_err(|mismatch| {
+                    let fault = format!("{}.{}: {}", record.name.full, field.name, mismatch.fault);
+                    InvalidSchema::syntax(Format::Avro, fault)
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    pub fn incompatibilities(&self, writer: &AvroSchema) -> Vec<Incompatibility> {
+        compatibility::check(&self.types, &writer.types)
+    }
+
+    pub fn decode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+        decode::record(&self.types, bytes, out)
+    }
+
+    pub fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+        encode::record(&self.types, &Json::parse(json)?, json.len(), out)
+    }
+}

@@ -1,0 +1,125 @@
+//! A JSON Schema with its imports, and the targets of `$ref` among them.
+
+use std::collections::HashMap;
+
+use percent_encoding::percent_decode_str;
+use serde_json::Value;
+
+use crate::schema::InvalidSchema;
+use crate::schema::limits::MAX_DEPTH;
+
+pub struct Documents {
+    pub own: Value,
+    /// With the names of their references.
+    pub imports: Vec<(String, Value)>,
+}
+
+/// A schema inside one of the documents.
+#[derive(Clone, Copy)]
+pub struct Node<'a> {
+    all: &'a Documents,
+    document: &'a Value,
+    pub value: &'a Value,
+}
+
+/// Whether an address, which may have been resolved against some base, means the import `name`.
+pub fn is_named(address: &str, name: &str) -> bool {
+    let name = name.trim_start_matches(['.', '/']).trim_end_matches('#');
+    address.strip_suffix(name).is_some_and(|base| base.is_empty() || base.ends_with('/'))
+}
+
+impl Documents {
+    pub fn root(&self) -> Node<'_> {
+        Node { all: self, document: &self.own, value: &self.own }
+    }
+
+    /// Refuses long chains of schemas that apply to the same value: a validator recurses on them.
+    pub fn check_chains(&self) -> Result<(), InvalidSchema> {
+        let documents = self.imports.iter().map(|(_, it)| it).chain([&self.own]);
+        let mut open: Vec<_> =
+            documents.map(|it| Node { all: self, document: it, value: it }).collect();
+        let mut lengths = HashMap::new();
+        while let Some(node) = open.pop() {
+            if node.value.get("$ref").is_some() {
+                chain_length(node, 0, &mut lengths).ok_or(InvalidSchema::TooDeep)?;
+            }
+            open.extend(children(node.value).map(|child| node.at(child)));
+        }
+        Ok(())
+    }
+}
+
+/// `None` beyond the limit. A cycle counts once: the validator detects it.
+fn chain_length(node: Node, depth: usize, known: &mut HashMap<usize, usize>) -> Option<usize> {
+    const IN_PLACE: [&str; 7] = ["allOf", "anyOf", "oneOf", "not", "if", "then", "else"];
+    let length = match known.get(&node.address()) {
+        Some(length) => *length,
+        None if depth > MAX_DEPTH => return None,
+        None => {
+            known.insert(node.address(), 0);
+            let listed = IN_PLACE.iter().filter_map(|key| node.value.get(key));
+            let listed =
+                listed.flat_map(|it| it.as_array().map_or(std::slice::from_ref(it), |it| it));
+            let mut length = 0;
+            for next in listed.map(|it| node.at(it)).chain(node.target()) {
+                length = length.max(1 + chain_length(next, depth + 1, known)?);
+            }
+            known.insert(node.address(), length);
+            length
+        }
+    };
+    (depth + length <= MAX_DEPTH).then_some(length)
+}
+
+fn children(value: &Value) -> impl Iterator<Item = &Value> {
+    let members = value.as_object().into_iter().flat_map(|keys| keys.values());
+    members.chain(value.as_array().into_iter().flatten())
+}
+
+/// The first schema in a document whose id or anchor `is_wanted`.
+fn find<'a>(value: &'a Value, is_wanted: &impl Fn(&str, &str) -> bool) -> Option<&'a Value> {
+    let has =
+        |key: &&str| value.get(key).and_then(Value::as_str).is_some_and(|it| is_wanted(key, it));
+    match ["$id", "id", "$anchor"].iter().any(has) {
+        true => Some(value),
+        false => children(value).find_map(|child| find(child, is_wanted)),
+    }
+}
+
+impl<'a> Node<'a> {
+    /// Another schema of the same document.
+    pub fn at(self, value: &'a Value) -> Node<'a> {
+        Node { value, ..self }
+    }
+
+    pub fn get(self, key: &str) -> Option<Node<'a>> {
+        self.value.get(key).map(|value| self.at(value))
+    }
+
+    /// Identifies the node.
+    pub fn address(self) -> usize {
+        std::ptr::from_ref(self.value).addr()
+    }
+
+    /// The schema that `$ref` names.
+    pub fn target(self) -> Option<Node<'a>> {
+        let reference = self.value.get("$ref")?.as_str()?;
+        let (address, fragment) = reference.split_once('#').unwrap_or((reference, ""));
+        let imports = self.all.imports.iter();
+        let imports =
+            imports.filter(|(name, _)| is_named(address, name) || is_named(name, address));
+        let document = match imports.max_by_key(|(name, _)| (name == address, name.len())) {
+            _ if address.is_empty() => self.document,
+            Some((_, document)) => document,
+            None => find(self.document, &|_, id| is_named(id.trim_end_matches('#'), address))?,
+        };
+        let fragment = percent_decode_str(fragment).decode_utf8().ok()?;
+        let value = document.pointer(&fragment).or_else(|| {
+            find(document, &|key, id| match key {
+                "$anchor" => id == fragment,
+                _ => id.strip_prefix('#') == Some(&*fragment),
+            })
+        })?;
+        Some(Node { all: self.all, document, value })
+    }
+}

@@ -1,0 +1,62 @@
+use crate::schema::limits::MAX_DEPTH;
+use crate::schema::{Format, Import, InvalidSchema, Schema};
+
+fn parse(text: &str, imports: &[Import]) -> Result<Schema, InvalidSchema> {
+    Schema::parse(Format::Json, text, imports)
+}
+
+fn line(of: &str) -> [Import; 1] {
+    let text = format!(r#"{{"properties":{{"count":{{"type":"{of}"}}}}}}"#);
+    [Import { name: "line.json".into(), text }]
+}
+
+const ORDER: &str = r##"{"$id":"https://example.com/order.json","properties":{
+    "lines":{"items":{"$ref":"line.json"}}, "parent":{"$ref":"#"},
+    "code":{"pattern":"^[A-Z]+$"}, "secret":{"pattern":"^(?!x)"}}}"##;
+
+#[test]
+fn record_is_validated_through_references() {
+    let schema = parse(ORDER, &line("integer")).expect("valid");
+    let encode = |json: &str| schema.encode(&[], json.as_bytes(), &mut Vec::new());
+    assert_eq!(encode(r#"{"lines":[{"count":1}],"code":"A"}"#), Ok(()));
+    assert_eq!(
+        encode(r#"{"lines":[{"count":"1"}]}"#).expect_err("a string").field,
+        ".lines[0].count"
+    );
+    assert_eq!(encode(r#"{"code":"a"}"#).expect_err("lower case").field, ".code");
+}
+
+#[test]
+fn change_behind_a_reference_is_found() {
+    let [narrow, wide] = ["integer", "number"].map(|of| parse(ORDER, &line(of)).expect("valid"));
+    assert_eq!(wide.incompatibilities(&narrow), []);
+    assert_eq!(narrow.incompatibilities(&wide)[0].place, "lines.[].count");
+}
+
+#[test]
+fn reference_is_never_a_file() {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, "{}").expect("written");
+    let name = format!("file://{}", file.path().display());
+    let refused = parse(&format!(r#"{{"$ref":"{name}"}}"#), &[]).err();
+    assert_eq!(refused, Some(InvalidSchema::MissingImport { name }));
+}
+
+#[test]
+fn nesting_is_accepted_up_to_the_limit() {
+    let nested = |depth| r#"{"items":"#.repeat(depth) + "false" + &"}".repeat(depth);
+    let deepest = parse(&nested(MAX_DEPTH), &[]).expect("valid");
+    assert_eq!(deepest.incompatibilities(&deepest), []);
+    assert_eq!(parse(&nested(MAX_DEPTH + 1), &[]).err(), Some(InvalidSchema::TooDeep));
+    let links = (0..1000).map(|at| format!(r##""{at}":{{"$ref":"#/definitions/{}"}},"##, at + 1));
+    let links: String = links.collect();
+    let chain = format!(r##"{{"$ref":"#/definitions/0","definitions":{{{links}"1000":{{}}}}}}"##);
+    assert_eq!(parse(&chain, &[]).err(), Some(InvalidSchema::TooDeep));
+}
+
+#[test]
+fn normalized_text_has_sorted_keys() {
+    let schema = parse(r#"{ "type": "number", "maximum": 1.50 }"#, &[]).expect("valid");
+    assert_eq!(schema.canonical(false), r#"{"type":"number","maximum":1.50}"#);
+    assert_eq!(schema.canonical(true), r#"{"maximum":1.50,"type":"number"}"#);
+}

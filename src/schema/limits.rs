@@ -1,0 +1,32 @@
+//! The limits for schemas and records. docs/schemas.md lists them.
+
+use super::{Import, InvalidSchema};
+
+pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
+/// A schema with all that it refers to.
+pub const MAX_TOTAL_BYTES: usize = 16 << 20;
+/// The schemas that one schema refers to, also through others.
+pub const MAX_IMPORTS: usize = 1000;
+/// The longest chain of schemas in which each refers to the next.
+pub const MAX_IMPORT_DEPTH: usize = 100;
+/// Nested brackets in a schema, and nested values in a record.
+pub const MAX_DEPTH: usize = 120;
+/// A name, namespace or package in Avro and Protobuf.
+pub const MAX_NAME_BYTES: usize = 500;
+/// The JSON of one record. Values without bytes make the JSON of a short record arbitrarily long.
+pub const MAX_DECODED_BYTES: usize = 128 << 20;
+/// The pairs of types that one check of compatibility compares.
+pub const MAX_COMPARISONS: usize = 2_000_000;
+/// The reasons that one check of compatibility reports.
+pub const MAX_REASONS: usize = 20;
+
+pub(super) fn check_sizes(text: &str, imports: &[Import]) -> Result<(), InvalidSchema> {
+    let sizes = || imports.iter().map(|import| import.text.len()).chain([text.len()]);
+    if sizes().any(|bytes| bytes > MAX_SCHEMA_BYTES) {
+        return Err(InvalidSchema::TooLarge);
+    }
+    if imports.len() > MAX_IMPORTS || sizes().sum::<usize>() > MAX_TOTAL_BYTES {
+        return Err(InvalidSchema::TooManyImports);
+    }
+    Ok(())
+}

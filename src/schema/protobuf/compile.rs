@@ -1,0 +1,183 @@
+//! Compiles a Protobuf schema with its imports, all from memory.
+
+use std::collections::HashMap;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use prost::Message as _;
+use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
+use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
+use protox::file::{File, FileResolver, GoogleFileResolver};
+
+use super::built_in;
+use crate::schema::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
+use crate::schema::{Format, Import, InvalidSchema};
+
+/// The file name of the schema itself, as in Confluent's registry.
+const OWN_NAME: &str = "default";
+
+pub fn file(text: &str, imports: &[Import]) -> Result<FileDescriptor, InvalidSchema> {
+    let imports = imports.iter().map(|import| (import.name.as_str(), import.text.as_str()));
+    let (mut files, mut depths) = (HashMap::new(), HashMap::new());
+    for (name, text) in imports.chain([(OWN_NAME, text)]) {
+        let file = read(name, text)?;
+        // The compiler follows imports recursively. Each file follows its own imports, so one
+        // that comes later, or never, is missing here.
+        let mut depth = 0;
+        for import in &file.file_descriptor_proto().dependency {
+            let known = depths.get(import.as_str()).copied();
+            let known = known.or_else(|| built_in_file(import).is_ok().then_some(0));
+            let missing = || InvalidSchema::MissingImport { name: import.clone() };
+            depth = depth.max(1 + known.ok_or_else(missing)?);
+        }
+        if depth > MAX_IMPORT_DEPTH {
+            return Err(InvalidSchema::TooManyImports);
+        }
+        if name == OWN_NAME || !files.contains_key(name) {
+            depths.insert(name, depth);
+            files.insert(name.to_owned(), file);
+        }
+    }
+    let mut compiler = protox::Compiler::with_file_resolver(Files(files));
+    compiler.open_file(OWN_NAME).map_err(refused)?;
+    let file = compiler.descriptor_pool().get_file_by_name(OWN_NAME);
+    file.ok_or_else(|| invalid("the schema is empty"))
+}
+
+/// The `FileDescriptorProto` with its custom options, but without the positions in the text.
+pub fn without_positions(file: &FileDescriptor) -> Vec<u8> {
+    let whole = file.encode_to_vec();
+    let Ok(mut message) = descriptor(&whole) else { return whole };
+    message.clear_field_by_name("source_code_info");
+    message.encode_to_vec()
+}
+
+fn descriptor(bytes: &[u8]) -> Result<DynamicMessage, prost::DecodeError> {
+    DynamicMessage::decode(FileDescriptorProto::default().descriptor(), bytes)
+}
+
+struct Files(HashMap<String, File>);
+
+impl FileResolver for Files {
+    fn open_file(&self, name: &str) -> Result<File, protox::Error> {
+        self.0.get(name).cloned().map_or_else(|| built_in_file(name), Ok)
+    }
+}
+
+fn built_in_file(name: &str) -> Result<File, protox::Error> {
+    match built_in::source(name) {
+        Some(source) => File::from_source(name, &source),
+        None => GoogleFileResolver::new().open_file(name),
+    }
+}
+
+fn invalid(fault: impl std::fmt::Display) -> InvalidSchema {
+    InvalidSchema::syntax(Format::Protobuf, fault)
+}
+
+/// Only the debug form of the error has the line and the column.
+fn refused(error: protox::Error) -> InvalidSchema {
+    let text = format!("{error:?}");
+    match text.strip_prefix(OWN_NAME).and_then(|rest| rest.strip_prefix(':')) {
+        Some(rest) if rest.starts_with(' ') => invalid(rest.trim_start()),
+        Some(rest) => invalid(format!("line {rest}")),
+        None => invalid(text),
+    }
+}
+
+fn read(name: &str, text: &str) -> Result<File, InvalidSchema> {
+    let file = match STANDARD.decode(text.trim()) {
+        Ok(bytes) if !bytes.is_empty() => from_descriptor(name, &bytes)?,
+        _ => from_text(name, text)?,
+    };
+    let proto = file.file_descriptor_proto();
+    // The full name of each field repeats those around it.
+    match proto.package().len() > MAX_NAME_BYTES || has_long_name(&proto.message_type, 0) {
+        true => Err(InvalidSchema::LongName),
+        false => Ok(file),
+    }
+}
+
+fn has_long_name(messages: &[DescriptorProto], outer: usize) -> bool {
+    messages.iter().any(|message| {
+        let length = outer + message.name().len();
+        length > MAX_NAME_BYTES || has_long_name(&message.nested_type, length)
+    })
+}
+
+fn from_descriptor(name: &str, bytes: &[u8]) -> Result<File, InvalidSchema> {
+    let not_one = |_| invalid("the text is neither a .proto file nor a descriptor in base64");
+    let mut message = descriptor(bytes).map_err(not_one)?;
+    if has_option_text(&message) {
+        return Err(invalid("the descriptor has uninterpreted options"));
+    }
+    message.set_field_by_name("name", Value::String(name.to_owned()));
+    message.clear_field_by_name("source_code_info");
+    File::decode_file_descriptor_proto(&*message.encode_to_vec()).map_err(not_one)
+}
+
+/// Such text would escape [`is_too_deep`]. A compiler leaves none.
+fn has_option_text(message: &DynamicMessage) -> bool {
+    message.fields().any(|(field, value)| {
+        let values = value.as_list().unwrap_or(std::slice::from_ref(value));
+        field.name() == "uninterpreted_option"
+            || values.iter().filter_map(Value::as_message).any(has_option_text)
+    })
+}
+
+fn from_text(name: &str, text: &str) -> Result<File, InvalidSchema> {
+    if is_too_deep(text) {
+        return Err(InvalidSchema::TooDeep);
+    }
+    let file = File::from_source(name, text).map_err(refused)?;
+    let mut proto = file.file_descriptor_proto().clone();
+    // Only the original file knows the lines for later errors.
+    Ok(match move_map_entries(&mut proto.message_type) {
+        true => File::from_file_descriptor_proto(proto),
+        false => file,
+    })
+}
+
+/// Moves the messages that `map<…>` implies behind the declared ones, because the indexes in
+/// Confluent's framing count only those. Returns whether any moved.
+fn move_map_entries(messages: &mut [DescriptorProto]) -> bool {
+    let is_entry = |it: &DescriptorProto| it.options.as_ref().is_some_and(|it| it.map_entry());
+    let is_moved = !messages.is_sorted_by_key(is_entry);
+    messages.sort_by_key(is_entry);
+    messages
+        .iter_mut()
+        .fold(is_moved, |any, message| move_map_entries(&mut message.nested_type) | any)
+}
+
+/// The parser of options recurses without a limit, on brackets and on the dots of a name.
+fn is_too_deep(text: &str) -> bool {
+    let (mut rest, mut depth, mut dots) = (text.as_bytes(), 0usize, 0);
+    let skip_past = |rest: &mut &[u8], end: &[u8]| {
+        *rest = memchr::memmem::find(rest, end).map_or(&[], |at| &rest[at + end.len()..]);
+    };
+    while let Some(&byte) = rest.split_off_first() {
+        match (byte, rest.first()) {
+            (b'/', Some(b'/')) => skip_past(&mut rest, b"\n"),
+            (b'/', Some(b'*')) => {
+                rest = &rest[1..];
+                skip_past(&mut rest, b"*/");
+            }
+            (b'"' | b'\'', _) => {
+                while let Some(&inner) = rest.split_off_first().filter(|it| **it != byte) {
+                    if inner == b'\\' {
+                        rest.split_off_first();
+                    }
+                }
+            }
+            (b'{' | b'[' | b'<', _) => depth += 1,
+            (b'}' | b']' | b'>', _) => depth = depth.saturating_sub(1),
+            (b'.', _) => dots += 1,
+            (b'=' | b';' | b',' | b':', _) => dots = 0,
+            _ => {}
+        }
+        if depth + dots > MAX_DEPTH {
+            return true;
+        }
+    }
+    false
+}
