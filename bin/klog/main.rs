@@ -22,6 +22,7 @@ mod producer_args;
 mod profile;
 mod reach;
 mod record;
+mod schemas;
 mod security;
 mod selection;
 mod signals;

@@ -94,6 +94,9 @@ pub enum StartError {
     NoBucket(crate::base::TopicName),
     #[error("cannot start the threads for tiered storage")]
     Threads(#[source] std::io::Error),
+    /// The broker cannot listen on the address of the schema registry.
+    #[error("cannot serve the schema registry")]
+    Registry(#[source] BindError),
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),

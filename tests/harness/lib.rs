@@ -28,6 +28,7 @@ pub mod process;
 pub mod process_stats;
 pub mod raw;
 pub mod records;
+pub mod registry;
 #[cfg(feature = "ci")]
 pub mod seaweed;
 pub mod seed;

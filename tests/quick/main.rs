@@ -8,5 +8,6 @@ mod library;
 mod manual;
 mod metrics;
 mod package;
+mod schemas;
 mod simulation;
 mod tiered;
