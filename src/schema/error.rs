@@ -24,8 +24,8 @@ pub enum InvalidSchema {
     TooDeep,
     #[error("a name in the schema is longer than {MAX_NAME_BYTES} bytes")]
     LongName,
-    /// A Protobuf `import` or a `$ref` without an [`Import`](super::Import).
-    #[error("the schema refers to {name:?}, which is not among its references")]
+    /// An Avro type, a Protobuf `import` or a `$ref` without an [`Import`](super::Import).
+    #[error("the schema refers to {name:?}, which neither it nor its references define")]
     MissingImport { name: String },
     #[error("invalid {format}: {fault}")]
     Syntax { format: Format, fault: String },

@@ -10,7 +10,7 @@ use klog::schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
 use klog::schema::{Format, Mismatch, Schema};
 
 use super::{NamedSource, SchemaFile, no_registry};
-use crate::exit::usage;
+use crate::exit::{advise, usage};
 use crate::output::{count, message};
 use crate::record::{RecordView, printable_message};
 
@@ -134,6 +134,10 @@ impl Decoder {
         let side = async |name, header, path: &Option<PathBuf>, message: &Option<String>| {
             let mut side = Side { name, header, file: None, json: Vec::new() };
             if let Some(path) = path {
+                if !path.exists() {
+                    let error = anyhow!("the schema file {} does not exist", path.display());
+                    return Err(advise(error, "--decode takes the schemas from a registry"));
+                }
                 let schema =
                     SchemaFile::load(path, None, &args.reference, registry.as_ref()).await?.schema;
                 let chosen = schema.message_path(message.as_deref());
@@ -274,11 +278,18 @@ fn decode_framed(
     whole: &[u8],
     json: &mut Vec<u8>,
 ) -> Result<(), Mismatch> {
-    let mut rest = frame.rest;
-    let framed = match schema.format() {
-        Format::Protobuf => framing::take_message_path(&mut rest)?,
-        Format::Avro | Format::Json => Vec::new(),
+    let mut decode = |framed: &[usize], rest| {
+        json.clear();
+        schema.decode(chosen.unwrap_or(framed), if frame.is_in_header { whole } else { rest }, json)
     };
-    json.clear();
-    schema.decode(chosen.unwrap_or(&framed), if frame.is_in_header { whole } else { rest }, json)
+    if schema.format() != Format::Protobuf {
+        return decode(&[], frame.rest);
+    }
+    let mut rest = frame.rest;
+    let decoded = framing::take_message_path(&mut rest).and_then(|path| decode(&path, rest));
+    // The registry client of KafkaJS writes the first message without its index.
+    decoded.or_else(|mismatch| match frame.is_in_header || frame.rest.is_empty() {
+        true => Err(mismatch),
+        false => decode(&[0], frame.rest).map_err(|_| mismatch),
+    })
 }

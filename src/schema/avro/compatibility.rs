@@ -129,8 +129,7 @@ impl<'a> Check<'a> {
             self.path.push(&field.name);
             self.steps += 1 + field.aliases.len();
             let names = std::iter::once(&field.name).chain(&field.aliases);
-            let mut written: Vec<_> = names.filter_map(|name| writer.positions.get(name)).collect();
-            written.dedup();
+            let written: Vec<_> = names.filter_map(|name| writer.positions.get(name)).collect();
             reads_all &= match written[..] {
                 [only] => self.reads(field.of, writer.fields[*only].of, depth + 1),
                 [] if field.default.is_some() => true,
@@ -139,7 +138,7 @@ impl<'a> Check<'a> {
                     self.refuse("READER_FIELD_MISSING_DEFAULT_VALUE", text.to_owned())
                 }
                 _ => {
-                    let text = "the field's name and aliases match several fields of the writer";
+                    let text = "more than one of the field's name and aliases is in the writer";
                     self.refuse("AMBIGUOUS_ALIAS", text.to_owned())
                 }
             };

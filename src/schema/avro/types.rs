@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::Index;
 
 use apache_avro::Schema;
+use apache_avro::error::Details;
 use apache_avro::schema::{self as parsed, FixedSchema, InnerDecimalSchema, UuidSchema};
 use serde_json::{Value, json};
 
@@ -151,7 +152,7 @@ impl Types {
             fields.push(json!({ "name": format!("schema{index}"), "type": schema }));
         }
         let all = json!({ "type": "record", "name": "_klog_imports", "fields": fields });
-        let Schema::Record(all) = Schema::parse(all).map_err(invalid)? else {
+        let Schema::Record(all) = Schema::parse(all).map_err(refused)? else {
             return Err(invalid("the schema has no type"));
         };
         let (mut table, mut root) = (Table::default(), 0);
@@ -164,6 +165,13 @@ impl Types {
 
     pub fn iter(&self) -> impl Iterator<Item = &Type> {
         self.all.iter()
+    }
+}
+
+fn refused(error: apache_avro::Error) -> InvalidSchema {
+    match error.details() {
+        Details::ParsePrimitive(name) => InvalidSchema::MissingImport { name: name.clone() },
+        _ => invalid(error),
     }
 }
 

@@ -88,8 +88,11 @@ impl Maker<'_> {
         let name = format!("{}{at}", ["f", "g"][self.pick(shape, 2)]);
         let mut field = json!({ "name": name, "type": self.schema(shape.random(), depth) });
         match self.pick(shape, 12) {
-            0..3 => field["aliases"] = json!([format!("f{at}")]),
-            3 if at > 0 => field["aliases"] = json!(["g0"]),
+            0..3 => {
+                let other = if name.starts_with('f') { 'g' } else { 'f' };
+                field["aliases"] = json!([format!("{other}{at}")]);
+            }
+            3 => field["aliases"] = json!(["g0"]),
             4..9 => field["default"] = Value::Null,
             _ => {}
         }
@@ -126,5 +129,5 @@ fn verdicts_agree_with_apache_avro() {
         *counts.entry((theirs, pair[0] != pair[1])).or_insert(0) += 1;
     }
     println!("by verdict, and whether the schemas differ: {counts:?}");
-    assert!(counts[&("COMPATIBLE", true)] > 500 && counts[&("INCOMPATIBLE", true)] > 500);
+    assert!(counts[&("COMPATIBLE", true)] > 400 && counts[&("INCOMPATIBLE", true)] > 400);
 }

@@ -32,7 +32,7 @@ fn confluents_python_client_exchanges_records_with_klog() {
     python("write", &[node.broker.address()]);
     for (topic, schema, json) in [
         ("avro", "avro-value", AVRO),
-        ("avro-header", "shop.Customer", r#"{"id":1}"#),
+        ("avro-header", "shop.Customer", r#"{"id":1125899906842624}"#),
         ("protobuf", "protobuf-value --message Order", PROTOBUF),
         ("nested", "nested-shop.Order.Line --message Line", r#"{"price":{"cents":-5}}"#),
         ("json", "json-value", r#"{"lines":[{"count":2}]}"#),
@@ -47,7 +47,7 @@ fn confluents_python_client_exchanges_records_with_klog() {
     // The reader has registered an evolved schema; records of both versions share the topic.
     node.shell(r#"echo '{"id":2}' | klog produce avro-header --schema shop.Customer"#);
     let both = node.shell("klog consume avro-header -e -o 1 --decode");
-    assert_eq!(both, "{\"id\":1}\n{\"id\":2.0,\"city\":\"Oslo\"}\n");
+    assert_eq!(both, "{\"id\":1125899906842624}\n{\"id\":2.0,\"city\":\"Oslo\"}\n");
 }
 
 #[test]

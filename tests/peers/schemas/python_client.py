@@ -109,7 +109,8 @@ def cases(client):
     customer = json.dumps(CUSTOMER)
     return {
         "avro": (AVRO_ORDER, AvroSerializer(client, avro), AvroDeserializer(client)),
-        "avro-header": ({"id": 1}, AvroSerializer(client, customer, conf=in_header | by_record), AvroDeserializer(client)),
+        # The deserializer refuses fewer than 6 bytes, even with the id in a header.
+        "avro-header": ({"id": 2**50}, AvroSerializer(client, customer, conf=in_header | by_record), AvroDeserializer(client)),
         "protobuf": (order, ProtobufSerializer(Order, client), ProtobufDeserializer(Order, {}, client)),
         "nested": (line, ProtobufSerializer(Line, client, in_header | by_both), ProtobufDeserializer(Line, {}, client)),
         "json": ({"lines": [{"count": 2}]}, JSONSerializer(json_schema, client), JSONDeserializer(json_schema, None, client)),
@@ -150,7 +151,7 @@ def read(client, bootstrap):
     client.register_schema("shop.Customer", Schema(json.dumps(evolved), "AVRO"))
     for message in messages(bootstrap, "avro-header", 2):
         context = SerializationContext("avro-header", MessageField.VALUE, message.headers())
-        assert AvroDeserializer(client, json.dumps(evolved))(message.value(), context) == {"id": 1.0, "city": "Oslo"}
+        assert AvroDeserializer(client, json.dumps(evolved))(message.value(), context) == {"id": 2.0**50, "city": "Oslo"}
 
 
 def refusal(call, *arguments):

@@ -146,7 +146,12 @@ impl Printer {
         }
         let error =
             anyhow::anyhow!("the expression failed for {}", count(self.failed_queries, "record"));
-        Err(advise(error, "(EXPR)? skips such records silently"))
+        Err(match self.decoder {
+            Some(_) => advise(error, "(EXPR)? skips such records silently"),
+            None => {
+                advise(error, "records with a schema need --decode; (EXPR)? skips records silently")
+            }
+        })
     }
 
     /// Whether [`Self::flush`] leaves rows of a table unprinted.
