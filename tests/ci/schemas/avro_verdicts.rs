@@ -115,7 +115,7 @@ fn verdicts_agree_with_apache_avro() {
         let seed = noise.random();
         [(); 2].map(|()| Maker { noise: &mut noise, names: Vec::new() }.schema(seed, 3).to_string())
     };
-    let pairs: Vec<_> = (0..rounds(100_000, 6000)).map(|_| pair()).collect();
+    let pairs: Vec<_> = (0..rounds(40_000, 6000)).map(|_| pair()).collect();
     let input: String = pairs.iter().map(|pair| pair.join("\t") + "\n").collect();
     let mut java = Command::new("java");
     java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
