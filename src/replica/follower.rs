@@ -77,7 +77,11 @@ impl Replica {
         data: LeaderData,
         now: Millis,
     ) -> Result<Applied, ApplyError> {
-        if self.fetch_position() != Some(*position) {
+        // Retention may have raised the start meanwhile. A fetch session does not repeat a high
+        // watermark, so the answer still counts.
+        let current =
+            self.fetch_position().map(|it| FetchPosition { log_start: position.log_start, ..it });
+        if current != Some(*position) {
             return Ok(Applied::Outdated);
         }
         if let Some(diverging) = data.diverging {

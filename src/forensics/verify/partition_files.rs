@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::forensics::file_kind::FileKind;
 use crate::forensics::offset_order::SegmentBounds;
-use crate::log::{StorageError, path_in};
+use crate::log::{BUCKET_MARK, StorageError, path_in};
 use crate::os::Disk;
 
 #[derive(Clone, Debug, Default)]
@@ -46,6 +46,7 @@ impl PartitionFiles {
                 }
                 FileKind::QuorumState => shape.has_quorum_state = true,
                 FileKind::LeaderEpochs | FileKind::PartitionMetadata => {}
+                _ if entry.name == BUCKET_MARK => {}
                 _ => shape.unknown.push(entry.name),
             }
         }

@@ -101,7 +101,7 @@ impl World {
                 75..77 => self.restart_leader(),
                 77..81 => self.paused = self.rng.chance(600).then_some(one),
                 81 => self.trim(),
-                82..92 if !self.delayed.is_empty() => {
+                82..182 if !self.delayed.is_empty() => {
                     let mut late = self.delayed.swap_remove(self.rng.below(self.delayed.len()));
                     self.apply(&mut late)?;
                 }

@@ -91,6 +91,7 @@ fn kills_pauses_and_outages_lose_no_record() {
     produce(&nodes, 400..600);
     let paused = nodes.leader();
     let other = paused % 3 + 1;
+    // This consumer stays with the old leader, which serves it as a follower afterwards.
     let mut consume = harness::kcat::command(nodes.at(other));
     consume.args(["-C", "-t", "t", "-p", "0", "-o", "0", "-u", "-X", "auto.offset.reset=error"]);
     let consumer = Running::start(&mut consume, b"");
