@@ -247,14 +247,14 @@ fn controller_beside_others_is_refused() {
 
 #[test]
 fn keys_for_missing_protections_are_refused() {
-    for (key, harmless, asked) in [
-        ("remote.log.storage.system.enable", "false", "true"),
-        ("sasl.kerberos.service.name", "", "kafka"),
-        ("listener.name.external.max.connections", "", "5"),
+    for (key, harmless, asked, reason) in [
+        ("remote.log.storage.system.enable", "false", "true", "klog cannot read"),
+        ("sasl.kerberos.service.name", "", "kafka", "klog has no"),
+        ("listener.name.external.max.connections", "", "5", "klog has no"),
     ] {
         let loaded = properties(&format!("{key}={harmless}")).expect(key);
         assert_eq!(loaded.without_effect, [key]);
-        assert!(refusal(&format!("{key}={asked}")).contains("klog has no"), "{key}");
+        assert!(refusal(&format!("{key}={asked}")).contains(reason), "{key}");
     }
     let controllers = "listeners=P://localhost:1,C://:2\ncontroller.listener.names=c\n\
         listener.security.protocol.map=P:PLAINTEXT,C:SSL\nlistener.name.c.ssl.keystore.location=/a\n";
