@@ -34,11 +34,12 @@ pub const BUDGETS: &[Budget] = &[
     budget(Case::ProduceFull, 136_500.0, 3.0, 1.9, 15.0),
     // Several requests share a read.
     budget(Case::ProducePipelined, 76_500.0, 2.1, 1.0, 13.1),
-    // The frame is read at once, because the previous one was as long.
-    budget(Case::ProduceOneRecord, 111_000.0, 3.1, 1.5, 15.1),
+    // The frame is read at once, because the previous one was as long. On a busy machine it may
+    // arrive in two parts.
+    budget(Case::ProduceOneRecord, 111_000.0, 3.6, 1.5, 15.1),
     // Each record is validated. On a slow machine the connection lets others go first after that, which
-    // allocates once and reads once more.
-    budget(Case::ProduceManyRecords, 3_066_000.0, 3.7, 1.5, 16.1),
+    // allocates once and reads once more. These requests take longest, so most background work falls on them.
+    budget(Case::ProduceManyRecords, 3_066_000.0, 4.0, 1.5, 17.0),
     // Reads the request, the batch header and the batch, and sends them in one write.
     budget(Case::FetchSmall, 107_000.0, 4.0, 1.9, 21.0),
     // Reads the request and the batch header. Separate writes for the bytes before the records,

@@ -99,11 +99,11 @@ fn count() -> BTreeMap<Case, Counts> {
     ] {
         let request = acks_1(topic, batch);
         let ask = || (0..requests).for_each(|_| produced(kafka.call(PRODUCE, &request)));
-        note(case, broker.cost_of(requests, ask));
+        note(case, broker.cost_of(case, requests, ask));
     }
     let (requests, request) = (times(5 * PIPELINE), acks_1("small", &small));
     let ask = || (0..requests / PIPELINE).for_each(|_| pipeline(&mut kafka, &request));
-    note(Case::ProducePipelined, broker.cost_of(requests, ask));
+    note(Case::ProducePipelined, broker.cost_of(Case::ProducePipelined, requests, ask));
 
     for (case, topic, max_bytes, expected, requests) in [
         (Case::FetchSmall, "small", 1, small.len(), times(50)),
@@ -114,7 +114,7 @@ fn count() -> BTreeMap<Case, Counts> {
     ] {
         let request = fetch_most(topic, max_bytes);
         let ask = || (0..requests).for_each(|_| fetched(&mut kafka, &request, expected));
-        note(case, broker.cost_of(requests, ask));
+        note(case, broker.cost_of(case, requests, ask));
     }
     drop(broker);
     let mut broker = ProfiledBroker::start(&AUTHORIZER, |mut kafka| {
@@ -125,10 +125,10 @@ fn count() -> BTreeMap<Case, Counts> {
     let mut kafka = broker.connect();
     let (requests, request) = (times(100), acks_1("small", &small));
     let ask = || (0..requests).for_each(|_| produced(kafka.call(PRODUCE, &request)));
-    note(Case::ProduceWithAcls, broker.cost_of(requests, ask));
+    note(Case::ProduceWithAcls, broker.cost_of(Case::ProduceWithAcls, requests, ask));
     let (requests, request) = (times(50), fetch_most("small", 1));
     let ask = || (0..requests).for_each(|_| fetched(&mut kafka, &request, small.len()));
-    note(Case::FetchWithAcls, broker.cost_of(requests, ask));
+    note(Case::FetchWithAcls, broker.cost_of(Case::FetchWithAcls, requests, ask));
     costs
 }
 
