@@ -19,6 +19,7 @@ pub mod listening;
 pub mod loads;
 pub mod local_cluster;
 pub mod mirror;
+pub mod nodes;
 pub mod offsets;
 #[cfg(feature = "ci")]
 pub mod operators;

@@ -8,7 +8,7 @@ use super::classic::{tool, write};
 use harness::broker::Broker;
 use harness::checkout;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
-use harness::operators::nodes::numbers;
+use harness::nodes::numbers;
 use harness::peers::{fetched, kafka_tool, python};
 use harness::process::run;
 use harness::raw::Raw;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::raw::Raw;
 use harness::wait::until;
 use klog::base::ErrorCode;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::wait::until;
 
 /// Three nodes of `--controller-listen` and `--join`.

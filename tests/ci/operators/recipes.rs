@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use harness::checkout;
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::process::run;
 use harness::wait::{PATIENCE, until};
 

@@ -1,6 +1,6 @@
 //! A replica without its records copies them, and never makes the others lose theirs.
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::wait::until;
 
 /// The two nodes beside the leader.

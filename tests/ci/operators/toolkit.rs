@@ -1,7 +1,7 @@
 //! `klog doctor`, `export`, `apply` and `top` with Apache Kafka, and with several nodes of klog.
 
 use harness::broker::Broker;
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::toolkit::secured::SecuredNode;
 use harness::toolkit::{User, cluster, field};
 

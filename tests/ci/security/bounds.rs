@@ -83,7 +83,7 @@ fn ban_of_an_address_range_applies_and_is_explained() {
 
 #[test]
 fn controller_without_a_quorum_serves_only_super_users() {
-    let mut node = GuardedNode { nodes: harness::operators::nodes::Nodes::new() };
+    let mut node = GuardedNode { nodes: harness::nodes::Nodes::new() };
     let voters = format!(
         "controller.quorum.voters=1@{},2@{}",
         node.nodes.controller_at(1),
@@ -126,7 +126,7 @@ fn secrets_stay_private_on_disk_and_in_dumps() {
 
 #[test]
 fn check_tries_the_login_of_the_node_itself() {
-    let node = GuardedNode { nodes: harness::operators::nodes::Nodes::new() };
+    let node = GuardedNode { nodes: harness::nodes::Nodes::new() };
     let check = |more| node.nodes.klog_alone(&format!("serve --check {}", node.configure(1, more)));
     check("broker.id=-1\nlogs.dir=/var/log/kafka").text();
     for (line, cause) in [

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::raw::Raw;
 
 pub struct GuardedNode {

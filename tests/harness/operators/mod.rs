@@ -4,7 +4,6 @@
 mod changes;
 mod disks;
 mod load;
-pub mod nodes;
 mod partitions;
 pub mod site;
 

@@ -10,8 +10,8 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::load::{self, Load};
-use super::nodes::Nodes;
 use crate::checkout;
+use crate::nodes::Nodes;
 use crate::peers::{java, kafka_tool};
 use crate::wait::until;
 

@@ -9,7 +9,7 @@ use rcgen::{
 };
 
 use harness::broker::Broker;
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::server::{Server, fresh, refusing};
 use harness::toolkit::secured::SecuredNode;
 use harness::toolkit::{User, field};

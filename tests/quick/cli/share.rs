@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use harness::operators::nodes::{Nodes, numbers};
+use harness::nodes::{Nodes, numbers};
 use harness::process::Running;
 use harness::server::{Server, stderr};
 use harness::wait::{PATIENCE, until};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use harness::operators::nodes::{Nodes, numbers};
+use harness::nodes::{Nodes, numbers};
 use harness::wait::until;
 
 fn single_node(options: &str) -> Nodes {

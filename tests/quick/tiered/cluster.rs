@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::process::Running;
 use harness::raw::Raw;
 use harness::signal::Signal;

@@ -152,7 +152,7 @@ fn damaged_object_is_reported_and_never_served() {
 
 #[test]
 fn bad_settings_are_refused_with_their_reason() {
-    let nodes = harness::operators::nodes::Nodes::new();
+    let nodes = harness::nodes::Nodes::new();
     let refusal = |line: &str| {
         let mut command = harness::checkout::klog();
         command.env_clear().current_dir(nodes.path("")).args(line.split(' '));

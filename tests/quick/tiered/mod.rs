@@ -8,7 +8,7 @@ mod topics;
 
 use std::path::PathBuf;
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::raw::Raw;
 use harness::tiered::SMALL_TOPIC;
 

@@ -1,6 +1,6 @@
 //! The configs of tiered topics, and the end of their objects.
 
-use harness::operators::nodes::Nodes;
+use harness::nodes::Nodes;
 use harness::tiered::*;
 use harness::wait::until;
 
