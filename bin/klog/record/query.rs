@@ -36,7 +36,7 @@ impl QueryInput {
 
 impl Query {
     /// # Errors
-    /// What is wrong, and where.
+    /// The message names the mistake and its place.
     pub fn compile(code: &str) -> Result<Query, String> {
         let definitions = jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs());
         let functions = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());

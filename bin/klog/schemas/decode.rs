@@ -87,7 +87,7 @@ struct Side {
 /// The framing of a key or value.
 struct Frame<'a> {
     id: SchemaId,
-    /// What follows the id: the indexes of a Protobuf message, and without a header the data.
+    /// The bytes after the id: the indexes of a Protobuf message, and without a header the data.
     rest: &'a [u8],
     is_in_header: bool,
 }
@@ -173,7 +173,7 @@ impl Decoder {
 
     /// Gets the schemas of a record. A failure is reported with each record that it concerns.
     pub async fn fetch(&mut self, record: &RecordView<'_>) {
-        // One for the key and one for the value.
+        // The key and the value get one round each.
         for _ in 0..2 {
             let (Some(id), Some(registry)) = (self.missing(record), &self.registry) else { return };
             let cause = match &self.outage {

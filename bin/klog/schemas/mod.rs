@@ -1,4 +1,4 @@
-//! What the commands with schemas share: the options for a registry, schemas from files and
+//! The commands with schemas share these: the options for a registry, schemas from files and
 //! subjects, and the decoding of records.
 
 mod decode;

@@ -100,7 +100,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     outcome.finish()
 }
 
-/// One topic for each name.
+/// Chooses one topic of the bucket for each name.
 fn choose<'a>(args: &Args, catalog: &'a Catalog, own: &str) -> anyhow::Result<Vec<&'a FoundTopic>> {
     let mut by_name: BTreeMap<&str, Vec<&FoundTopic>> = BTreeMap::new();
     for topic in &catalog.topics {
