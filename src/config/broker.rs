@@ -28,9 +28,9 @@ broker_config! {
         /// The addresses of these listeners in `advertised.listeners`.
         pub advertised_controllers: Vec<Listener>,
         /// The controllers beside this one.
-        pub quorum: QuorumConfig,
+        pub quorum: QuorumConfig = QuorumConfig::blank(),
         /// The measurement of quotas, and the limits of new connections.
-        pub quotas: QuotaConfig,
+        pub quotas: QuotaConfig = QuotaConfig::blank(),
         /// The bucket for tiered storage.
         pub remote: RemoteConfig,
         /// The defaults for all topics.

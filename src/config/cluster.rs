@@ -2,6 +2,7 @@
 
 use super::Source;
 use super::broker::BrokerConfig;
+use super::key_table::filled_by_rows;
 use super::listener::Listener;
 use super::security_protocol::SecurityProtocol;
 use super::value::InvalidValue;
@@ -27,46 +28,37 @@ pub struct ClusterConfig {
     pub controllers: Vec<String>,
 }
 
-/// The quorum of controllers that a node with the role `controller` belongs to.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct QuorumConfig {
-    /// `controller.quorum.voters`: ids, hosts and ports.
-    pub voters: Vec<(i32, String, u16)>,
-    /// `controller.quorum.bootstrap.servers`.
-    pub servers: Vec<(String, u16)>,
-    /// `controller.quorum.auto.join.enable`.
-    pub auto_join: bool,
-    /// The node becomes a voter only together with another one, so that their number stays odd. No key
-    /// sets it: `--join`, `--controller-listen` and `--peers` do.
-    pub joins_in_pairs: bool,
-    /// The ports of listeners for controllers that klog does not open.
-    pub closed_ports: Vec<u16>,
-    /// `controller.quorum.election.timeout.ms`.
-    pub election_ms: i64,
-    /// `controller.quorum.election.backoff.max.ms`.
-    pub election_backoff_ms: i64,
-    /// `controller.quorum.fetch.timeout.ms`.
-    pub fetch_ms: i64,
-    /// `controller.quorum.request.timeout.ms`.
-    pub request_ms: i64,
-    /// `controller.quorum.retry.backoff.ms`.
-    pub retry_backoff_ms: i64,
+filled_by_rows! {
+    /// The quorum of controllers that a node with the role `controller` belongs to.
+    #[derive(Clone, PartialEq, Eq, Debug)]
+    pub struct QuorumConfig {
+        /// `controller.quorum.voters`: ids, hosts and ports.
+        pub voters: Vec<(i32, String, u16)>,
+        /// `controller.quorum.bootstrap.servers`.
+        pub servers: Vec<(String, u16)>,
+        /// `controller.quorum.auto.join.enable`.
+        pub auto_join: bool,
+        /// The node becomes a voter only together with another one, so that their number stays odd. No key
+        /// sets it: `--join`, `--controller-listen` and `--peers` do.
+        pub joins_in_pairs: bool,
+        /// The ports of listeners for controllers that klog does not open.
+        pub closed_ports: Vec<u16>,
+        /// `controller.quorum.election.timeout.ms`.
+        pub election_ms: i64,
+        /// `controller.quorum.election.backoff.max.ms`.
+        pub election_backoff_ms: i64,
+        /// `controller.quorum.fetch.timeout.ms`.
+        pub fetch_ms: i64,
+        /// `controller.quorum.request.timeout.ms`.
+        pub request_ms: i64,
+        /// `controller.quorum.retry.backoff.ms`.
+        pub retry_backoff_ms: i64,
+    }
 }
 
 impl Default for QuorumConfig {
     fn default() -> QuorumConfig {
-        QuorumConfig {
-            voters: Vec::new(),
-            servers: Vec::new(),
-            auto_join: false,
-            joins_in_pairs: false,
-            closed_ports: Vec::new(),
-            election_ms: 1000,
-            election_backoff_ms: 1000,
-            fetch_ms: 2000,
-            request_ms: 2000,
-            retry_backoff_ms: 20,
-        }
+        BrokerConfig::default().quorum
     }
 }
 

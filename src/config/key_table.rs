@@ -35,9 +35,9 @@ impl Row {
 
 /// A row is `"name", Kind, "default" " (remark)" [Flags], field: Type, |v| parse, show |it| text,
 /// "Effect.";`. Remark, flags and `show` are optional. Rows after `@nested` fill a part of a
-/// `derived` field.
+/// `derived` field, which begins as its `= value`, or else as its default.
 macro_rules! broker_config {
-    (derived { $($(#[$doc:meta])* pub $derived:ident: $derived_type:ty,)* }
+    (derived { $($(#[$doc:meta])* pub $derived:ident: $derived_type:ty $(= $blank:expr)?,)* }
      $($name:literal, $kind:ident, $($default:literal)+ $([$($flag:ident),*])?, $field:ident: $type:ty,
         |$v:ident| $parse:expr $(, show |$it:ident| $show:expr)?, $effect:literal;)*
      @nested $($nested:tt)*) => {
@@ -52,7 +52,7 @@ macro_rules! broker_config {
             fn default() -> BrokerConfig {
                 let mut config = BrokerConfig {
                     $($field: Default::default(),)*
-                    $($derived: Default::default(),)*
+                    $($derived: super::key_table::initial!($($blank)?),)*
                 };
                 let unset = super::key_table::Flag::Unset;
                 for row in ROWS.iter().filter(|it| it.default != "empty" && !it.flags.contains(&unset)) {
@@ -91,3 +91,32 @@ macro_rules! broker_config {
     };
 }
 pub(super) use broker_config;
+
+macro_rules! initial {
+    () => {
+        Default::default()
+    };
+    ($value:expr) => {
+        $value
+    };
+}
+pub(super) use initial;
+
+/// Declares a struct whose defaults stand in rows. Its `blank()` is the value before any row is applied.
+macro_rules! filled_by_rows {
+    ($(#[$attribute:meta])* pub struct $name:ident {
+        $($(#[$doc:meta])* pub $field:ident: $type:ty $(= $blank:expr)?,)*
+    }) => {
+        $(#[$attribute])*
+        pub struct $name {
+            $($(#[$doc])* pub $field: $type,)*
+        }
+
+        impl $name {
+            pub(super) fn blank() -> $name {
+                $name { $($field: super::key_table::initial!($($blank)?),)* }
+            }
+        }
+    };
+}
+pub(super) use filled_by_rows;

@@ -2,37 +2,33 @@
 
 use std::collections::BTreeMap;
 
+use super::key_table::filled_by_rows;
 use super::prefix;
 use super::value::{InvalidValue, number};
 
 const CONNECTION_RATE: &str = "max.connection.creation.rate";
 
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct QuotaConfig {
-    /// `quota.window.num`.
-    pub windows: i64,
-    /// `quota.window.size.seconds`.
-    pub window_seconds: i64,
-    /// `controller.quota.window.num`.
-    pub controller_windows: i64,
-    /// `controller.quota.window.size.seconds`.
-    pub controller_window_seconds: i64,
-    /// `max.connection.creation.rate`. Java's `Integer.MAX_VALUE` means no limit.
-    pub connection_rate: i64,
-    /// The same for single listeners, by name in lower case.
-    pub listener_connection_rates: BTreeMap<String, i64>,
+filled_by_rows! {
+    #[derive(Clone, PartialEq, Eq, Debug)]
+    pub struct QuotaConfig {
+        /// `quota.window.num`.
+        pub windows: i64,
+        /// `quota.window.size.seconds`.
+        pub window_seconds: i64,
+        /// `controller.quota.window.num`.
+        pub controller_windows: i64,
+        /// `controller.quota.window.size.seconds`.
+        pub controller_window_seconds: i64,
+        /// `max.connection.creation.rate`. Java's `Integer.MAX_VALUE` means no limit.
+        pub connection_rate: i64,
+        /// The same for single listeners, by name in lower case.
+        pub listener_connection_rates: BTreeMap<String, i64>,
+    }
 }
 
 impl Default for QuotaConfig {
     fn default() -> QuotaConfig {
-        QuotaConfig {
-            windows: 11,
-            window_seconds: 1,
-            controller_windows: 11,
-            controller_window_seconds: 1,
-            connection_rate: i32::MAX.into(),
-            listener_connection_rates: BTreeMap::new(),
-        }
+        super::BrokerConfig::default().quotas
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::broker::BrokerConfig;
+use super::key_table::filled_by_rows;
 use super::topic::TopicConfig;
 use super::value::InvalidValue;
 use crate::base::Secret;
@@ -159,32 +160,19 @@ pub(super) fn bucket_url(value: &str) -> Result<Option<BucketUrl>, InvalidValue>
     Some(value.trim()).filter(|it| !it.is_empty()).map(BucketUrl::parse).transpose()
 }
 
-/// `remote.*` and `local.retention.*` of a topic.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct TopicTiering {
-    pub enable: bool,
-    pub local_retention_ms: i64,
-    pub local_retention_bytes: i64,
-    pub copy_lag_ms: i64,
-    pub copy_lag_bytes: i64,
-    pub copy_disable: bool,
-    pub delete_on_disable: bool,
-    /// See [`RESTORE_FROM`].
-    pub source: Option<String>,
-}
-
-impl Default for TopicTiering {
-    fn default() -> TopicTiering {
-        TopicTiering {
-            enable: false,
-            local_retention_ms: AS_TOTAL,
-            local_retention_bytes: AS_TOTAL,
-            copy_lag_ms: 0,
-            copy_lag_bytes: -1,
-            copy_disable: false,
-            delete_on_disable: false,
-            source: None,
-        }
+filled_by_rows! {
+    /// `remote.*` and `local.retention.*` of a topic.
+    #[derive(Clone, PartialEq, Eq, Debug)]
+    pub struct TopicTiering {
+        pub enable: bool,
+        pub local_retention_ms: i64,
+        pub local_retention_bytes: i64,
+        pub copy_lag_ms: i64,
+        pub copy_lag_bytes: i64,
+        pub copy_disable: bool,
+        pub delete_on_disable: bool,
+        /// See [`RESTORE_FROM`].
+        pub source: Option<String>,
     }
 }
 

@@ -1,5 +1,6 @@
 //! The typed configuration of a topic. `topic_keys.rs` documents the keys.
 
+use super::key_table::filled_by_rows;
 use super::remote::TopicTiering;
 use super::throttled_replicas::ThrottledReplicas;
 
@@ -20,102 +21,67 @@ pub enum CompressionType {
     Zstd,
 }
 
-/// The configuration of a topic. The defaults are Kafka's, except for `flush.ms`.
-#[derive(Clone, PartialEq, Debug)]
-pub struct TopicConfig {
-    /// `segment.bytes`.
-    pub segment_bytes: u32,
-    /// `segment.ms`.
-    pub segment_ms: i64,
-    /// `segment.jitter.ms`.
-    pub segment_jitter_ms: i64,
-    /// `segment.index.bytes`.
-    pub segment_index_bytes: u32,
-    /// `index.interval.bytes`.
-    pub index_interval_bytes: u32,
-    /// `retention.ms`.
-    pub retention_ms: i64,
-    /// `retention.bytes`.
-    pub retention_bytes: i64,
-    /// `max.message.bytes`.
-    pub max_message_bytes: u32,
-    /// `max.decompressed.message.bytes`.
-    pub max_record_bytes: u32,
-    /// `flush.messages`.
-    pub flush_messages: i64,
-    /// `flush.ms`.
-    pub flush_ms: i64,
-    /// `file.delete.delay.ms`.
-    pub file_delete_delay_ms: i64,
-    /// `message.timestamp.type` is `LogAppendTime`, not `CreateTime`.
-    pub log_append_time: bool,
-    /// `message.timestamp.before.max.ms`.
-    pub timestamp_before_max_ms: i64,
-    /// `message.timestamp.after.max.ms`.
-    pub timestamp_after_max_ms: i64,
-    /// `compression.type`.
-    pub compression: CompressionType,
-    /// `compression.gzip.level`.
-    pub gzip_level: i32,
-    /// `compression.lz4.level`.
-    pub lz4_level: i32,
-    /// `compression.zstd.level`.
-    pub zstd_level: i32,
-    /// `cleanup.policy` names `delete`.
-    pub delete: bool,
-    /// `cleanup.policy` names `compact`.
-    pub compact: bool,
-    /// `delete.retention.ms`.
-    pub delete_retention_ms: i64,
-    /// `min.cleanable.dirty.ratio`.
-    pub min_cleanable_dirty_ratio: f64,
-    /// `min.compaction.lag.ms`.
-    pub min_compaction_lag_ms: i64,
-    /// `max.compaction.lag.ms`.
-    pub max_compaction_lag_ms: i64,
-    /// `min.insync.replicas`.
-    pub min_insync_replicas: i32,
-    /// `leader.replication.throttled.replicas`.
-    pub leader_throttled: ThrottledReplicas,
-    /// `follower.replication.throttled.replicas`.
-    pub follower_throttled: ThrottledReplicas,
-    /// `remote.*` and `local.retention.*`.
-    pub tiering: TopicTiering,
-}
-
-impl Default for TopicConfig {
-    fn default() -> TopicConfig {
-        const DAY_MS: i64 = 24 * 60 * 60 * 1000;
-        TopicConfig {
-            segment_bytes: 1 << 30,
-            segment_ms: 7 * DAY_MS,
-            segment_jitter_ms: 0,
-            segment_index_bytes: 10 << 20,
-            index_interval_bytes: 4096,
-            retention_ms: 7 * DAY_MS,
-            retention_bytes: -1,
-            max_message_bytes: 1_048_588,
-            max_record_bytes: 2_147_483_639,
-            flush_messages: i64::MAX,
-            flush_ms: 1000,
-            file_delete_delay_ms: 60_000,
-            log_append_time: false,
-            timestamp_before_max_ms: i64::MAX,
-            timestamp_after_max_ms: 3_600_000,
-            compression: CompressionType::Producer,
-            gzip_level: -1,
-            lz4_level: 9,
-            zstd_level: 3,
-            delete: true,
-            compact: false,
-            delete_retention_ms: DAY_MS,
-            min_cleanable_dirty_ratio: 0.5,
-            min_compaction_lag_ms: 0,
-            max_compaction_lag_ms: i64::MAX,
-            min_insync_replicas: 1,
-            leader_throttled: ThrottledReplicas::NONE,
-            follower_throttled: ThrottledReplicas::NONE,
-            tiering: TopicTiering::default(),
-        }
+filled_by_rows! {
+    /// The configuration of a topic. The defaults are Kafka's, except for `flush.ms`.
+    #[derive(Clone, PartialEq, Debug)]
+    pub struct TopicConfig {
+        /// `segment.bytes`.
+        pub segment_bytes: u32,
+        /// `segment.ms`.
+        pub segment_ms: i64,
+        /// `segment.jitter.ms`.
+        pub segment_jitter_ms: i64,
+        /// `segment.index.bytes`.
+        pub segment_index_bytes: u32,
+        /// `index.interval.bytes`.
+        pub index_interval_bytes: u32,
+        /// `retention.ms`.
+        pub retention_ms: i64,
+        /// `retention.bytes`.
+        pub retention_bytes: i64,
+        /// `max.message.bytes`.
+        pub max_message_bytes: u32,
+        /// `max.decompressed.message.bytes`.
+        pub max_record_bytes: u32,
+        /// `flush.messages`.
+        pub flush_messages: i64,
+        /// `flush.ms`.
+        pub flush_ms: i64,
+        /// `file.delete.delay.ms`.
+        pub file_delete_delay_ms: i64,
+        /// `message.timestamp.type` is `LogAppendTime`, not `CreateTime`.
+        pub log_append_time: bool,
+        /// `message.timestamp.before.max.ms`.
+        pub timestamp_before_max_ms: i64,
+        /// `message.timestamp.after.max.ms`.
+        pub timestamp_after_max_ms: i64,
+        /// `compression.type`.
+        pub compression: CompressionType = CompressionType::Producer,
+        /// `compression.gzip.level`.
+        pub gzip_level: i32,
+        /// `compression.lz4.level`.
+        pub lz4_level: i32,
+        /// `compression.zstd.level`.
+        pub zstd_level: i32,
+        /// `cleanup.policy` names `delete`.
+        pub delete: bool,
+        /// `cleanup.policy` names `compact`.
+        pub compact: bool,
+        /// `delete.retention.ms`.
+        pub delete_retention_ms: i64,
+        /// `min.cleanable.dirty.ratio`.
+        pub min_cleanable_dirty_ratio: f64,
+        /// `min.compaction.lag.ms`.
+        pub min_compaction_lag_ms: i64,
+        /// `max.compaction.lag.ms`.
+        pub max_compaction_lag_ms: i64,
+        /// `min.insync.replicas`.
+        pub min_insync_replicas: i32,
+        /// `leader.replication.throttled.replicas`.
+        pub leader_throttled: ThrottledReplicas = ThrottledReplicas::NONE,
+        /// `follower.replication.throttled.replicas`.
+        pub follower_throttled: ThrottledReplicas = ThrottledReplicas::NONE,
+        /// `remote.*` and `local.retention.*`.
+        pub tiering: TopicTiering = TopicTiering::blank(),
     }
 }
