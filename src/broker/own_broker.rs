@@ -8,8 +8,7 @@ use crate::meta::{
 };
 use crate::quorum::{ControllerStore, MetadataStore, SubmitError};
 
-/// Registers the broker, and returns its broker epoch. The only broker of a cluster leads its
-/// partitions at once: nobody else could have taken them over.
+/// Registers the broker, and returns its broker epoch.
 ///
 /// # Errors
 /// The metadata log failed.
@@ -30,15 +29,15 @@ pub async fn register_own(
         log_dirs: own.log_dirs.clone(),
         ..Default::default()
     };
-    if store.image().brokers().all(|other| other.broker_id == config.node_id) {
-        let broker = RegisterBrokerRecord { fenced: false, ..broker };
-        store.submit(Command::RegisterBroker(broker)).await?;
-        return Ok(broker_epoch);
-    }
-    // The process that was registered before has ended: this one holds the lock of its directories.
-    let previous_epoch =
-        proven_epoch(&store.image(), config.node_id, own.previous_epoch, own.was_killed);
-    let joining = Joining { broker, previous_epoch, has_session: false, least_free_id: None };
+    let image = store.image();
+    let joining = Joining {
+        broker,
+        previous_epoch: proven_epoch(&image, config.node_id, own.previous_epoch, own.was_killed),
+        // The process that was registered before has ended: this one holds the lock of its directories.
+        has_session: false,
+        least_free_id: None,
+        is_only_broker: image.brokers().all(|other| other.broker_id == config.node_id),
+    };
     let command = Command::Cluster(ClusterCommand::Join(Box::new(joining)));
     match store.submit(command).await.map(Answer::cluster)? {
         ClusterAnswer::BrokerEpoch(epoch) => Ok(epoch),

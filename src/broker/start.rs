@@ -104,23 +104,25 @@ impl Broker {
             tiering.transpose().map_err(StartError::Threads).inspect_err(|_| tasks.stop())?;
         let shared = (config.clone(), os.clone(), tasks.clone());
         let storage = Storage::new(shared, store.clone(), (partitions, tiering), unopened_dirs);
-        let cluster = match store
-            .controller()
-            .filter(|_| config.topology() != Topology::ControllerOnly)
-        {
-            Some(link) => Some(Cluster::start(
-                &storage,
-                links.brokers,
-                &link,
-                broker_epoch,
-                requests,
-                damaged,
-            )),
-            None => {
-                tasks.spawn(dir_moves::record_dirs(store.clone(), config.node_id, requests.dirs));
-                None
-            }
-        };
+        let cluster =
+            match store.controller().filter(|_| config.topology() != Topology::ControllerOnly) {
+                Some(link) => Some(Cluster::start(
+                    &storage,
+                    links.brokers,
+                    &link,
+                    broker_epoch,
+                    requests,
+                    damaged,
+                )),
+                None => {
+                    tasks.spawn(cluster::report_dirs(
+                        storage.clone(),
+                        move || broker_epoch,
+                        requests.dirs,
+                    ));
+                    None
+                }
+            };
         let Sockets { clients, controllers, addresses, secured, limits } = sockets;
         let server = Server::new((config, os), store, (sasl, secured), limits);
         let node = Node::new(storage, server, (cluster, controller), cluster_id, loggers);

@@ -7,7 +7,7 @@ use super::roles::blocking;
 use super::start::Broker;
 use crate::api::Node;
 use crate::log::StorageError;
-use crate::meta::Command;
+use crate::meta::{BrokerChange, ClusterCommand, Command};
 use crate::partition::close;
 use crate::quorum::MetadataStore;
 
@@ -46,11 +46,13 @@ impl Broker {
         // A Kafka that starts on this directory next would mistake a registration that is not
         // fenced for another running broker.
         let Broker { node, store, metrics, addresses, .. } = self;
+        let id = node.config.node_id;
         if let Some(store) =
             store.as_ref().filter(|store| is_last && store.active_epoch().is_some())
+            && let Some(epoch) = store.image().broker(id).map(|own| own.broker_epoch)
         {
-            let fence = Command::FenceBroker { broker_id: node.config.node_id };
-            if let Err(error) = store.submit(fence).await {
+            let stop = ClusterCommand::ChangeBroker { id, epoch, change: BrokerChange::StopAsLast };
+            if let Err(error) = store.submit(Command::Cluster(stop)).await {
                 tracing::warn!(%error, "cannot record the controlled shutdown in the metadata");
             }
         }

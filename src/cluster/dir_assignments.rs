@@ -8,23 +8,21 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use super::ClusterContext;
 use super::fetcher::TopicIdPartition;
-use crate::base::{ErrorCode, TopicId, with_causes};
-use crate::meta::ReplicaDir;
-use crate::quorum::ControllerLink;
+use crate::base::{TopicId, with_causes};
+use crate::meta::{ClusterCommand, Command, ReplicaDir};
+use crate::partition::Storage;
 use crate::wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, request};
 
-const TIMEOUT: Duration = Duration::from_secs(30);
 /// Assignments in one request, as in Kafka.
 const AT_MOST: usize = 2000;
 /// The pause before a failed request is repeated.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Sends the assignments until the broker stops. Those that arrive meanwhile share the next request.
-pub async fn run(
-    context: Arc<ClusterContext>,
-    controller: ControllerLink,
+pub async fn report_dirs(
+    storage: Arc<Storage>,
+    broker_epoch: impl Fn() -> i64,
     mut chosen: mpsc::UnboundedReceiver<ReplicaDir>,
 ) {
     let mut open: HashMap<TopicIdPartition, TopicId> = HashMap::new();
@@ -40,27 +38,25 @@ pub async fn run(
             open.insert(TopicIdPartition { topic, partition }, dir);
         }
         // Older metadata do not name directories, and the controller refuses them.
-        if !context.store.image().has_replica_dirs() {
+        if !storage.image().has_replica_dirs() {
             open.clear();
             continue;
         }
-        let request = build(&context, &open);
-        let response = controller.call(&request, TIMEOUT).await;
-        let failure = match response {
-            Ok(response) if response.error_code == 0 => {
-                open.clear();
-                continue;
+        let request = build(storage.config.node_id, broker_epoch(), &open);
+        match storage.store.submit(Command::Cluster(ClusterCommand::AssignDirs(request))).await {
+            Ok(_) => open.clear(),
+            Err(error) => {
+                let error = with_causes(&error);
+                tracing::debug!(error, "cannot report the log directories of replicas; retrying");
+                tokio::time::sleep(PAUSE).await;
             }
-            Ok(response) => ErrorCode::from_wire(response.error_code).to_string(),
-            Err(error) => with_causes(&error),
-        };
-        tracing::debug!(error = failure, "cannot report the log directories of replicas; retrying");
-        tokio::time::sleep(PAUSE).await;
+        }
     }
 }
 
 fn build(
-    context: &ClusterContext,
+    broker_id: i32,
+    broker_epoch: i64,
     open: &HashMap<TopicIdPartition, TopicId>,
 ) -> AssignReplicasToDirsRequest {
     let mut dirs: BTreeMap<TopicId, BTreeMap<TopicId, Vec<request::PartitionData>>> =
@@ -78,8 +74,8 @@ fn build(
         ..Default::default()
     });
     AssignReplicasToDirsRequest {
-        broker_id: context.config.node_id,
-        broker_epoch: context.broker_epoch(),
+        broker_id,
+        broker_epoch,
         directories: directories.collect(),
         ..Default::default()
     }

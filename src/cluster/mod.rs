@@ -28,6 +28,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
+pub use self::dir_assignments::report_dirs;
 pub use self::observe::{last_broker_epoch, observe};
 pub use self::peers::{PeerError, Peers};
 pub use self::register::{RegisterError, Registered, register};
@@ -124,7 +125,8 @@ impl Cluster {
         let fetchers = Arc::new(Fetchers::new(context.clone()));
         tasks.spawn(repairs::run(context.clone(), fetchers.clone(), damaged));
         tasks.spawn(isr_changes::run(context.clone(), controller.another(), isr));
-        tasks.spawn(dir_assignments::run(context.clone(), controller.another(), dirs));
+        let own = context.clone();
+        tasks.spawn(report_dirs(storage.clone(), move || own.broker_epoch(), dirs));
         let (checked, written) = (storage.clone(), storage.clone());
         tasks.every(millis((config.replica_lag_ms / 2).max(1)), move || check_isr(&checked));
         tasks.every(millis(config.hwm_checkpoint_ms.max(1)), move || {

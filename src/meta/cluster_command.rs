@@ -1,5 +1,5 @@
-//! The commands of a cluster with several brokers. Most arrive as requests of Kafka's protocol, from
-//! brokers and admin tools, and hold them unchanged.
+//! The commands about brokers, replicas, users and quotas. Most arrive as requests of Kafka's
+//! protocol, from brokers and admin tools, and hold them unchanged.
 
 use super::command::Refused;
 use super::image::Image;

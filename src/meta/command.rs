@@ -7,13 +7,12 @@ use std::sync::Arc;
 use super::acls::AclCommand;
 use super::cluster_command::{ClusterAnswer, ClusterCommand};
 use super::configs::{ConfigOp, ConfigScope, alter_configs};
-use super::directories::{self, DirLoad, ReplicaDir};
+use super::directories::DirLoad;
 use super::features::{FeatureChange, update_features};
 use super::records::cluster::ProducerIdsRecord;
-use super::records::nodes::RegisterBrokerRecord;
 use super::topics::{self, MorePartitions, NewTopic};
 use super::trash::{TrashCommand, TrashTime};
-use super::{Image, MetadataRecord, brokers};
+use super::{Image, MetadataRecord};
 use crate::auth::Acl;
 use crate::base::{ErrorCode, TopicId};
 use crate::config::BrokerConfig;
@@ -45,15 +44,9 @@ pub enum Command {
     UpdateFeatures { changes: Vec<FeatureChange>, min_isr: i32 },
     /// Reserves the next `count` producer ids for a broker.
     AllocateProducerIds { broker_id: i32, broker_epoch: i64, count: i64 },
-    /// Records the log directories of a broker's replicas.
-    AssignReplicasToDirs { broker_id: i32, replicas: Vec<ReplicaDir> },
-    /// Registers the only broker of a cluster. It becomes the leader of all its partitions.
-    RegisterBroker(RegisterBrokerRecord),
-    /// Fences a broker after a controlled shutdown.
-    FenceBroker { broker_id: i32 },
     /// Creates or deletes ACLs.
     Acls(AclCommand),
-    /// A change that concerns several brokers.
+    /// A change of brokers, replicas, users or quotas.
     Cluster(ClusterCommand),
 }
 
@@ -154,15 +147,6 @@ impl Command {
             Command::AllocateProducerIds { broker_id, broker_epoch, count } => {
                 allocate_producer_ids(image, *broker_id, *broker_epoch, *count)
             }
-            Command::AssignReplicasToDirs { broker_id, replicas } => {
-                Ok(done(directories::assign(image, *broker_id, replicas)))
-            }
-            Command::RegisterBroker(broker) => {
-                let mut records = vec![broker.clone().into()];
-                records.extend(brokers::take_leadership(image, broker.broker_id));
-                Ok(done(records))
-            }
-            Command::FenceBroker { broker_id } => Ok(done(brokers::fence(image, *broker_id))),
             Command::Acls(command) => command.decide(image),
             Command::Cluster(command) => {
                 let (answer, records) = command.decide(image)?;

@@ -16,7 +16,8 @@ fn image() -> Image {
     let dirs =
         vec![DirLoad { id: TopicId::ZERO, is_full: false, is_cordoned: false, partitions: 0 }];
     let create = Command::CreateTopics { topics: vec![(topic, TopicId([1; 16]))], dirs };
-    for command in [Command::RegisterBroker(broker), create] {
+    let join = crate::meta::ClusterCommand::Join(Box::new(crate::meta::Joining::alone(broker)));
+    for command in [Command::Cluster(join), create] {
         let (_, records) = command.decide(&image).unwrap();
         records.iter().for_each(|record| image.replay(record).unwrap());
     }

@@ -66,7 +66,9 @@ fn assign_one(
     if !partition.replicas.contains(&broker) {
         return Err(ErrorCode::NotLeaderOrFollower);
     }
-    let may_lead = |id| may_lead(image, partition, id);
+    // A leader whose folder was moved from a directory that is gone stays the leader.
+    let stays = |id| is_online && id == broker && id == partition.leader;
+    let may_lead = |id| stays(id) || may_lead(image, partition, id);
     let mut next = Transition::of(partition);
     next.directories.insert(broker, dir);
     let rules = Rules::of(image, topic, &may_lead);

@@ -1,11 +1,10 @@
 //! The log directories of replicas: assigns new partitions to the directory with the fewest
-//! partitions that has room, and records the directories that brokers report (KIP-858).
+//! partitions that has room (KIP-858).
 
+use super::Image;
 use super::command::{Refused, refuse};
 use super::features::{CORDONED_DIRECTORIES, DIRECTORIES};
-use super::records::topics::PartitionChangeRecord;
 use super::registrations::default_dir;
-use super::{Image, MetadataRecord};
 use crate::base::{ErrorCode, TopicId};
 
 /// The log directory of a replica, as its broker reports it.
@@ -36,23 +35,6 @@ impl Image {
         let own = partition.replicas.iter().position(|id| *id == broker)?;
         partition.directories.get(own).copied()
     }
-}
-
-/// Records the directories of a broker's replicas.
-pub(super) fn assign(image: &Image, broker: i32, replicas: &[ReplicaDir]) -> Vec<MetadataRecord> {
-    let change = |replica: &ReplicaDir| {
-        let ReplicaDir { topic: topic_id, partition: partition_id, dir } = *replica;
-        let known = image.replica_dir(topic_id, partition_id, broker)?;
-        let topic = image.topic_by_id(topic_id)?;
-        let partition = topic.partitions.get(usize::try_from(partition_id).ok()?)?;
-        let dirs = partition.replicas.iter().zip(&partition.directories);
-        let dirs = dirs.map(|(id, old)| if *id == broker { dir } else { *old }).collect();
-        let directories = Some(dirs);
-        let change =
-            PartitionChangeRecord { partition_id, topic_id, directories, ..Default::default() };
-        (known != dir).then(|| change.into())
-    };
-    replicas.iter().filter_map(change).collect()
 }
 
 /// An online log directory of the broker.

@@ -7,7 +7,6 @@
 //! records are refused.
 
 mod acls;
-mod brokers;
 mod cluster_command;
 mod command;
 mod configs;

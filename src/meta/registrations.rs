@@ -7,7 +7,7 @@ use super::image::{Image, Topic};
 use super::records::nodes::{
     BrokerRegistrationChangeRecord, RegisterBrokerRecord, UnregisterBrokerRecord,
 };
-use super::records::topics::PartitionRecord;
+use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::transition::{Election, Rules, Transition};
 use super::{METADATA_VERSION_FEATURE, MetadataRecord};
 use crate::base::{ErrorCode, TopicId};
@@ -36,6 +36,22 @@ pub struct Joining {
     pub has_session: bool,
     /// The broker has no id yet, and gets the next free one, which is at least this.
     pub least_free_id: Option<i32>,
+    /// The controller's own broker is the only one. No other can have taken its partitions over, so
+    /// it leads them at once, and a start costs no record per partition.
+    pub is_only_broker: bool,
+}
+
+impl Joining {
+    /// The registration of the only broker of a cluster.
+    pub fn alone(broker: RegisterBrokerRecord) -> Joining {
+        Joining {
+            broker,
+            previous_epoch: -1,
+            has_session: false,
+            least_free_id: None,
+            is_only_broker: true,
+        }
+    }
 }
 
 /// A change of a registered broker.
@@ -47,6 +63,8 @@ pub enum BrokerChange {
     Unfence,
     /// The broker hands over its leaders, and stops.
     BeginShutdown,
+    /// The last broker has stopped. With no other to take over, its partitions stay as they are.
+    StopAsLast,
     /// These log directories of the broker have failed.
     LoseDirs(Vec<TopicId>),
     /// These log directories get no new replicas, and only these.
@@ -60,7 +78,7 @@ pub fn proven_epoch(image: &Image, id: i32, claimed: i64, was_killed: bool) -> i
     if was_killed && has_stopped { -1 } else { claimed }
 }
 
-/// Registers a broker, fenced. Returns its broker epoch.
+/// Registers a broker, fenced unless it is the only one. Returns its broker epoch.
 ///
 /// # Errors
 /// DUPLICATE_BROKER_REGISTRATION while another process with this id is alive; UNSUPPORTED_VERSION if
@@ -70,6 +88,11 @@ pub(super) fn join(
     joining: &Joining,
 ) -> Result<(i64, Vec<MetadataRecord>), Refused> {
     let mut broker = joining.broker.clone();
+    if joining.is_only_broker {
+        let (epoch, elections) = (broker.broker_epoch, take_leadership(image, broker.broker_id));
+        broker.fenced = false;
+        return Ok((epoch, [vec![broker.into()], elections].concat()));
+    }
     if let Some(least) = joining.least_free_id {
         let highest = image.brokers().map(|other| other.broker_id).max().unwrap_or(0);
         broker.broker_id = least.max(highest.saturating_add(1));
@@ -102,6 +125,29 @@ pub(super) fn join(
     let epoch = broker.broker_epoch;
     records.push(broker.into());
     Ok((epoch, records))
+}
+
+/// Elects a broker as leader of all partitions that have no other replica. A Kafka that was stopped
+/// leaves them without a leader.
+pub(super) fn take_leadership(image: &Image, broker: i32) -> Vec<MetadataRecord> {
+    let needs_election = |partition: &&PartitionRecord| {
+        partition.replicas == [broker] && (partition.leader != broker || partition.isr != [broker])
+    };
+    let elect = |partition: &PartitionRecord| {
+        let forget = |elr: &Option<Vec<i32>>| elr.as_ref().map(|_| Vec::new());
+        PartitionChangeRecord {
+            partition_id: partition.partition_id,
+            topic_id: partition.topic_id,
+            leader: broker,
+            isr: (partition.isr != [broker]).then(|| vec![broker]),
+            eligible_leader_replicas: forget(&partition.eligible_leader_replicas),
+            last_known_elr: forget(&partition.last_known_elr),
+            ..Default::default()
+        }
+        .into()
+    };
+    let partitions = image.topics().flat_map(|topic| &topic.partitions);
+    partitions.filter(needs_election).map(elect).collect()
 }
 
 fn check_features(image: &Image, broker: &RegisterBrokerRecord) -> Result<(), Refused> {
@@ -166,7 +212,11 @@ pub(super) fn change(
     let is_in_sync = |partition: &PartitionRecord| partition.isr.contains(&id);
     // A removal from the ISR comes before the registration's change, an election after it.
     let partitions = match change {
-        BrokerChange::Fence if broker.fenced => return Ok(Vec::new()),
+        BrokerChange::Fence | BrokerChange::StopAsLast if broker.fenced => return Ok(Vec::new()),
+        BrokerChange::StopAsLast => {
+            (registration.fenced, registration.in_controlled_shutdown) = (1, 1);
+            Vec::new()
+        }
         BrokerChange::Fence => {
             registration.fenced = 1;
             change_partitions(image, &without, is_in_sync)

@@ -1,7 +1,7 @@
-use super::brokers::{fence, take_leadership};
 use super::features::update_features;
 use super::records::nodes::RegisterBrokerRecord;
 use super::records::topics::PartitionChangeRecord;
+use super::registrations::{self, BrokerChange, take_leadership};
 use super::*;
 use crate::base::{ErrorCode, TopicId};
 
@@ -265,12 +265,14 @@ fn partition_without_a_leader_gets_one_in_the_next_epoch() {
 #[test]
 fn stopped_broker_is_fenced_once() {
     let mut image = image();
-    let records = fence(&image, 1);
+    let own = (1, image.broker(1).unwrap().broker_epoch);
+    let stop =
+        |image: &Image| registrations::change(image, own, &BrokerChange::StopAsLast).unwrap();
+    let records = stop(&image);
     apply(&mut image, &records);
     let broker = image.brokers().next().unwrap();
     assert!(broker.fenced && broker.in_controlled_shutdown);
-    assert_eq!(fence(&image, 1), []);
-    assert_eq!(fence(&image, 2), []);
+    assert_eq!(stop(&image), []);
 }
 
 /// The CPU time in µs to create topics one by one, each next to a published image.

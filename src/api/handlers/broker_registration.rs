@@ -33,7 +33,8 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
             0.. => None,
             _ => Some(first_id_after_controllers(controller).await),
         };
-        let joining = Joining { broker, previous_epoch, has_session, least_free_id };
+        let joining =
+            Joining { broker, previous_epoch, has_session, least_free_id, is_only_broker: false };
         match controller.submit(ClusterCommand::Join(Box::new(joining))).await {
             // The node has only reserved an id.
             Ok(ClusterAnswer::BrokerEpoch(broker_epoch)) if id < 0 => {

@@ -9,7 +9,6 @@
 //! the copy, the copy is complete and becomes the log.
 
 mod copy;
-mod record;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +16,6 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
-
-pub use self::record::record_dirs;
 
 use self::copy::{Copied, CopyError, copy};
 use super::future_log::FutureLog;

@@ -6,7 +6,7 @@ use crate::log::{FileCache, OpenError};
 use crate::meta::Image;
 use crate::meta::records::cluster::FeatureLevelRecord;
 use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::{DirLoad, METADATA_VERSION, NewTopic};
+use crate::meta::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
 use crate::quorum::format_with;
 use crate::quorum::snapshot::{self, Content, SnapshotId};
 use crate::record::control::ControlRecord;
@@ -41,7 +41,10 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
 
 fn register(store: &ControllerStore) {
     let broker = RegisterBrokerRecord { broker_id: 1, fenced: false, ..Default::default() };
-    block_on(store.submit(Command::RegisterBroker(broker))).unwrap();
+    block_on(
+        store.submit(Command::Cluster(ClusterCommand::Join(Box::new(Joining::alone(broker))))),
+    )
+    .unwrap();
 }
 
 #[test]

@@ -36,16 +36,18 @@ pub async fn submit(
             check(response.error_code, response.error_message.as_deref())?;
             Ok(Answer::Cluster(ClusterAnswer::Done))
         }
+        Command::Cluster(ClusterCommand::AssignDirs(request)) => {
+            let response = controller.call(&request, TIMEOUT).await?;
+            check(response.error_code, None)?;
+            Ok(Answer::Cluster(ClusterAnswer::Dirs(response)))
+        }
         Command::DeleteTopics { .. }
         | Command::Trash(_)
         | Command::ForgetTiered(_)
         | Command::CreatePartitions { .. }
         | Command::AlterConfigs { .. }
         | Command::UpdateFeatures { .. }
-        | Command::AssignReplicasToDirs { .. }
         | Command::Acls(_)
-        | Command::RegisterBroker(_)
-        | Command::FenceBroker { .. }
         | Command::Cluster(_) => {
             let message = "this node is not a controller".to_owned();
             Err(Refused { code: ErrorCode::NotController, message }.into())

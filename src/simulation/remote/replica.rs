@@ -46,8 +46,11 @@ pub struct Replica {
 impl Replica {
     pub fn new(seed: u64, shared: &Rc<Shared>) -> Replica {
         let os = SimOs::new(seed, shared.now.get()).os();
-        let tiering =
-            TopicTiering { enable: true, local_retention_bytes: 4096, ..Default::default() };
+        let tiering = TopicTiering {
+            enable: true,
+            local_retention_bytes: 4096,
+            ..TopicConfig::default().tiering
+        };
         let config =
             TopicConfig { segment_bytes: 6000, retention_ms: -1, tiering, ..Default::default() };
         let (folder, files) =

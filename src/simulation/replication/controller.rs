@@ -68,6 +68,7 @@ impl Controller {
             // The new process listens at the address of the old one, which proves its end.
             has_session: false,
             least_free_id: None,
+            is_only_broker: false,
         };
         match self.commit(&ClusterCommand::Join(Box::new(joining)))? {
             ClusterAnswer::BrokerEpoch(epoch) => Some(epoch),

@@ -125,8 +125,7 @@ impl Cluster {
             5 => {
                 let mut broker = broker(id);
                 broker.incarnation_id = TopicId(random.random());
-                let joining =
-                    Joining { broker, previous_epoch: -1, has_session: false, least_free_id: None };
+                let joining = Joining { is_only_broker: false, ..Joining::alone(broker) };
                 ("lose", vec![id], ClusterCommand::Join(Box::new(joining)))
             }
             6 if partition.leader != partition.replicas[0] => ("preferred", vec![], elect(0)),
