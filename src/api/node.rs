@@ -8,8 +8,8 @@ use crate::base::{ErrorCode, TopicId};
 use crate::cluster::Cluster;
 use crate::controller::Controller;
 use crate::coordinator::{
-    CoordinatorTopic, GroupCoordinator, MarkerWriter, ProducerIds, ShareLeader, StateClient,
-    TransactionCoordinator,
+    CoordinatorTopic, GroupCoordinator, Loader, MarkerWriter, ProducerIds, ShareLeader,
+    StateClient, TransactionCoordinator,
 };
 use crate::meta::{Command, NewTopic, effective_config, topic_defaults};
 use crate::partition::{RoleChange, Storage};
@@ -32,6 +32,7 @@ pub struct Node {
     pub controller: Option<Arc<Controller>>,
     pub groups: Arc<GroupCoordinator>,
     pub transactions: Arc<TransactionCoordinator>,
+    loader: Arc<Loader>,
     pub share_states: Arc<StateClient>,
     /// The share partitions that this broker leads.
     pub shares: ShareLeader,
@@ -65,15 +66,16 @@ impl Node {
         let markers = Arc::new(MarkerWriter::new(os.clone(), partitions.clone(), groups.clone()));
         let peers = cluster.as_ref().map(|cluster| cluster.peers().clone());
         let share_states = Arc::new(StateClient::new(storage.clone(), peers.clone()));
-        let transactions = TransactionCoordinator::new(
+        let transactions = Arc::new(TransactionCoordinator::new(
             storage.clone(),
             markers.clone(),
             producer_ids.clone(),
             peers,
-        );
+        ));
         Arc::new(Node {
             authorizer: Authorizer::new(config),
-            transactions: Arc::new(transactions),
+            loader: Loader::new(storage.clone(), groups.clone(), transactions.clone()),
+            transactions,
             telemetry: Telemetry::new(
                 config.telemetry_max_bytes as usize,
                 config.metrics_max_client_series,
@@ -144,8 +146,7 @@ impl Node {
             tiering.follow_metadata(&self.image(), &self.effective_config());
         }
         self.share_states.coordinator.follow_leadership();
-        let groups_loaded = self.groups.follow_leadership();
-        self.transactions.follow_leadership(&self.groups, groups_loaded);
+        self.loader.follow_leadership();
         // On a single node, the deletion itself waits for this.
         if self.cluster.is_some() && changes.has_deleted_topics || changes.has_changed_trash {
             self.groups.remove_deleted_topics_now();

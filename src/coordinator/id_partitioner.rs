@@ -19,14 +19,6 @@ impl IdPartitioner {
         (java_hash(id).wrapping_abs() & i32::MAX) % self.count
     }
 
-    /// The only other partition in which klog up to f17d341 stored ids of this one: it computed the
-    /// remainder of 2³¹ − |hash| for a negative hash.
-    pub fn old_klog_partition(self, partition: i32) -> i32 {
-        let count = i64::from(self.count);
-        let other = ((1_i64 << 31) - i64::from(partition)).rem_euclid(count);
-        i32::try_from(other).unwrap_or(partition)
-    }
-
     /// Whether klog up to f17d341 stored this id in another partition. A record of such an id in
     /// the right partition is by Kafka or by a newer klog.
     pub fn differs_in_old_klog(self, id: &str) -> bool {
@@ -73,17 +65,5 @@ mod tests {
         assert!(partitioner.differs_in_old_klog("orders"));
         assert!(!partitioner.differs_in_old_klog("payments"));
         assert!(IdPartitioner::new(0).is_none());
-    }
-
-    #[test]
-    fn old_klog_used_one_other_partition_for_each() {
-        for count in [1, 3, 50, 64] {
-            let partitioner = IdPartitioner::new(count).unwrap();
-            for id in (0..200).map(|number| format!("group-{number}")) {
-                let right = partitioner.partition_for(&id);
-                let old = (java_hash(&id) & i32::MAX) % partitioner.count;
-                assert!(old == right || old == partitioner.old_klog_partition(right), "{id}");
-            }
-        }
     }
 }

@@ -133,18 +133,6 @@ impl<S> LedPartitions<S> {
         read.is_ok()
     }
 
-    /// Marks a loaded partition as loading again.
-    pub fn reload(&self, index: i32) -> Option<Leadership> {
-        let mut led = self.0.write();
-        let partition = led.by_index.get_mut(&index)?;
-        let leadership = partition.leadership.clone()?;
-        let before =
-            std::mem::replace(&mut partition.state, Err(ErrorCode::CoordinatorLoadInProgress));
-        drop(led);
-        drop(before);
-        Some(leadership)
-    }
-
     /// Whether a leadership is still the newest one of its partition.
     pub fn is_current(&self, leadership: &Leadership) -> bool {
         let led = self.0.read();
@@ -165,11 +153,6 @@ impl<S> LedPartitions<S> {
             None => return false,
         }
         true
-    }
-
-    /// The partition number of an id; `None` if the topic does not exist.
-    pub fn partition_for(&self, id: &str) -> Option<i32> {
-        Some(self.0.read().partitioner?.partition_for(id))
     }
 
     pub fn partitioner(&self) -> Option<IdPartitioner> {

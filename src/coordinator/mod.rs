@@ -6,8 +6,9 @@ mod groups;
 mod id_partitioner;
 mod leadership;
 mod led_partitions;
+mod loader;
+mod migration;
 mod producer_ids;
-mod relocation;
 mod shares;
 mod topic;
 mod txns;
@@ -17,6 +18,7 @@ pub use self::groups::{
     Outcomes, PendingChange, copy_text, existing_partition,
 };
 pub use self::leadership::{Durable, TxnRefusal, begin_verification, until_durable};
+pub use self::loader::Loader;
 pub use self::producer_ids::ProducerIds;
 pub use self::shares::{
     Fetched, SessionFetch, ShareCoordinator, ShareLeader, SharePartition, ShareSession, StateClient,

@@ -150,22 +150,15 @@ impl CommittedOffsets {
     }
 
     /// Ends the producer's transaction. On a commit, an offset takes effect unless a later record
-    /// set the partition's offset. Returns the offsets that took effect.
-    pub fn end_transaction(
-        &mut self,
-        producer_id: i64,
-        commit: bool,
-    ) -> Vec<(TopicPartition, CommittedOffset)> {
+    /// set the partition's offset.
+    pub fn end_transaction(&mut self, producer_id: i64, commit: bool) {
         let pending = self.pending.remove(&producer_id).filter(|_| commit);
-        let mut changed = Vec::new();
         for (partition, (offset, at)) in pending.into_iter().flatten() {
             let is_older = self.committed.get(&partition).is_some_and(|(_, newer)| *newer > at);
             if !is_older {
-                changed.push((partition.clone(), offset.clone()));
                 self.committed.insert(partition, (offset, at));
             }
         }
-        changed
     }
 
     /// Whether an open transaction may change the partition's offset (KIP-447).
@@ -176,15 +169,6 @@ impl CommittedOffsets {
     /// Whether the producer's open transaction has offsets of this group.
     pub fn has_pending_from(&self, producer_id: i64) -> bool {
         self.pending.contains_key(&producer_id)
-    }
-
-    /// The offsets in the producer's open transaction.
-    pub fn pending_from(
-        &self,
-        producer_id: i64,
-    ) -> impl Iterator<Item = (&TopicPartition, &CommittedOffset)> {
-        let offsets = self.pending.get(&producer_id).into_iter().flatten();
-        offsets.map(|(partition, (offset, _))| (partition, offset))
     }
 
     /// Whether any open transaction has offsets of this group.

@@ -6,7 +6,6 @@ use bytestring::ByteString;
 
 use crate::coordinator::id_partitioner::IdPartitioner;
 use crate::coordinator::leadership::Leadership;
-use crate::coordinator::relocation::{MisplacedRecords, is_moved};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
 use crate::group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
@@ -25,11 +24,6 @@ pub(super) struct LoadedPartition {
     pub offsets: BTreeMap<ByteString, CommittedOffsets>,
     /// The groups with offsets in each producer's open transaction.
     pub pending: HashMap<i64, HashSet<ByteString>>,
-    /// Records of groups that belong to another partition.
-    pub misplaced: MisplacedRecords,
-    /// By leader epoch: the newest time at which the leader is known to partition ids as Kafka
-    /// does, unlike older versions of klog.
-    pub partitioned_as_kafka_until: HashMap<i32, i64>,
     pub unknown_records: u64,
 }
 
@@ -45,15 +39,8 @@ impl LoadedPartition {
             streams_groups: BTreeMap::new(),
             offsets: BTreeMap::new(),
             pending: HashMap::new(),
-            misplaced: MisplacedRecords::default(),
-            partitioned_as_kafka_until: HashMap::new(),
             unknown_records: 0,
         }
-    }
-
-    /// Whether some records belong to another partition.
-    pub fn has_misplaced(&self) -> bool {
-        self.misplaced.ids().next().is_some()
     }
 
     /// Applies the records of a batch.
@@ -77,28 +64,20 @@ impl LoadedPartition {
         let producer_id = header.is_transactional().then_some(header.producer_id);
         for record in records(batch, DECOMPRESSED_AT_MOST)? {
             let record = record?;
-            let moved = is_moved(&record);
             let Some(key) = record.key else { continue };
-            let decoded = CoordinatorRecord::decode(key.clone(), record.value)
+            let decoded = CoordinatorRecord::decode(key, record.value)
                 .map_err(|source| LoadError::Record { offset: record.offset, source })?;
-            if let Some(id) = decoded.group() {
-                if self.partitioner.partition_for(id) != self.leadership.index() {
-                    self.misplaced.note(&key, id, producer_id, moved);
-                    continue;
-                }
-                if !moved && self.partitioner.differs_in_old_klog(id) {
-                    let epoch = header.partition_leader_epoch;
-                    let until = self.partitioned_as_kafka_until.entry(epoch).or_insert(i64::MIN);
-                    *until = record.timestamp.max(*until);
-                }
+            let is_own =
+                |id: &ByteString| self.partitioner.partition_for(id) == self.leadership.index();
+            if decoded.group().is_none_or(is_own) {
+                self.replay(decoded, producer_id, record.offset, settings);
             }
-            self.replay(decoded, producer_id, record.offset, settings);
         }
         Ok(())
     }
 
     /// Applies a record at position `offset`.
-    pub fn replay(
+    fn replay(
         &mut self,
         record: CoordinatorRecord,
         producer_id: Option<i64>,
@@ -144,7 +123,6 @@ impl LoadedPartition {
     }
 
     fn end_transaction(&mut self, producer_id: i64, commit: bool) {
-        self.misplaced.end_transaction(producer_id, commit);
         for id in self.pending.remove(&producer_id).into_iter().flatten() {
             self.offsets.entry(id).or_default().end_transaction(producer_id, commit);
         }

@@ -15,10 +15,8 @@ mod describe;
 mod image_topics;
 mod load;
 mod loaded_partition;
-mod misplaced_offsets;
 mod offsets;
 mod partition;
-mod relocate;
 mod share;
 mod store;
 mod streams;
@@ -32,7 +30,6 @@ use bytestring::ByteString;
 
 pub use self::copied::text as copy_text;
 pub use self::describe::GroupDescription;
-pub use self::misplaced_offsets::MisplacedOffsets;
 pub use self::offsets::{CommittedInGroup, OffsetCommit, OffsetsTransaction, existing_partition};
 pub use self::share::{Outcomes, PendingChange};
 
@@ -58,7 +55,7 @@ pub struct GroupCoordinator {
     storage: Arc<Storage>,
     classic_settings: ClassicGroupSettings,
     consumer_settings: ConsumerGroupSettings,
-    partitions: LedPartitions<GroupPartition>,
+    pub(super) partitions: LedPartitions<GroupPartition>,
     tickets: AtomicU64,
     timer: Timer,
     image_versions: ImageVersions,

@@ -204,15 +204,9 @@ impl GroupCoordinator {
         };
         let groups = partition.pending.lock().remove(&producer_id);
         for id in groups.into_iter().flatten() {
-            let Ok(own) = self.partitions.find(&id) else { continue };
-            let found = self.find_or_create(&own, &id);
-            let mut coordinated = found.lock();
-            let changed = coordinated.offsets.end_transaction(producer_id, commit);
-            if own.leadership.index() != index {
-                self.store_in_right_partition(&own.leadership, &id, changed);
-            }
-            drop(coordinated);
-            own.remove_if_unused(&id, &found, self.now());
+            let found = self.find_or_create(&partition, &id);
+            found.lock().offsets.end_transaction(producer_id, commit);
+            partition.remove_if_unused(&id, &found, self.now());
         }
         Ok(())
     }

@@ -7,7 +7,6 @@ use bytestring::ByteString;
 use crate::base::TopicPartition;
 use crate::coordinator::id_partitioner::IdPartitioner;
 use crate::coordinator::leadership::Leadership;
-use crate::coordinator::relocation::{MisplacedRecords, is_moved};
 use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError};
 use crate::record::{Batch, records};
 use crate::txn::{RecordError, Transaction, TxnVersion, decode};
@@ -32,10 +31,6 @@ pub(super) struct LoadedPartition {
     pub transactions: BTreeMap<ByteString, Transaction>,
     /// The last outcome of each producer's transactions, by producer id.
     pub outcomes: HashMap<i64, Outcome>,
-    /// Records of ids that belong to another partition.
-    pub misplaced: MisplacedRecords,
-    /// The newest state of those ids.
-    pub misplaced_transactions: BTreeMap<ByteString, Transaction>,
 }
 
 impl LoadedPartition {
@@ -46,8 +41,6 @@ impl LoadedPartition {
             partitioner,
             transactions: BTreeMap::new(),
             outcomes: HashMap::new(),
-            misplaced: MisplacedRecords::default(),
-            misplaced_transactions: BTreeMap::new(),
         }
     }
 
@@ -61,24 +54,17 @@ impl LoadedPartition {
         }
         for record in records(batch, DECOMPRESSED_AT_MOST)? {
             let record = record?;
-            let moved = is_moved(&record);
             let Some(key) = record.key else { continue };
-            let decoded = decode(key.clone(), record.value)
+            let decoded = decode(key, record.value)
                 .map_err(|source| LoadError::Record { offset: record.offset, source })?;
             let Some((id, state)) = decoded else { continue };
             state.iter().for_each(|state| self.note_outcome(state));
-            let index = self.leadership.index();
-            let is_misplaced = self.partitioner.partition_for(&id) != index;
-            if is_misplaced {
-                self.misplaced.note(&key, &id, None, moved);
+            if self.partitioner.partition_for(&id) != self.leadership.index() {
+                continue;
             }
-            let transactions = match is_misplaced {
-                true => &mut self.misplaced_transactions,
-                false => &mut self.transactions,
-            };
             match state {
-                Some(state) => drop(transactions.insert(id, state)),
-                None => drop(transactions.remove(&id)),
+                Some(state) => drop(self.transactions.insert(id, state)),
+                None => drop(self.transactions.remove(&id)),
             }
         }
         Ok(())

@@ -19,12 +19,10 @@ mod loaded_partition;
 mod markers;
 mod orphaned;
 mod partition;
-mod relocate;
 mod remote_markers;
 mod store;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 use bytestring::ByteString;
 
@@ -54,9 +52,7 @@ pub struct TransactionCoordinator {
     /// The other brokers of the cluster, and the markers for them; `None` on a single node.
     peers: Option<Arc<Peers>>,
     remote_markers: Option<RemoteMarkers>,
-    partitions: LedPartitions<TxnPartition>,
-    /// Whether the first leaderships were taken note of.
-    started: AtomicBool,
+    pub(super) partitions: LedPartitions<TxnPartition>,
 }
 
 impl std::fmt::Debug for TransactionCoordinator {
@@ -76,6 +72,12 @@ pub struct InTransaction {
     pub version: TxnVersion,
 }
 
+/// The cluster's `transaction.version`.
+pub fn txn_version(storage: &Storage) -> TxnVersion {
+    let level = storage.image().features().get(TRANSACTION_VERSION_FEATURE).copied();
+    TxnVersion::from_level(level.unwrap_or(0))
+}
+
 impl TransactionCoordinator {
     pub fn new(
         storage: Arc<Storage>,
@@ -90,7 +92,6 @@ impl TransactionCoordinator {
             remote_markers: peers.clone().map(RemoteMarkers::new),
             peers,
             partitions: LedPartitions::default(),
-            started: AtomicBool::new(false),
         }
     }
 
@@ -133,8 +134,7 @@ impl TransactionCoordinator {
 
     /// The cluster's `transaction.version`.
     fn version(&self) -> TxnVersion {
-        let level = self.storage.image().features().get(TRANSACTION_VERSION_FEATURE).copied();
-        TxnVersion::from_level(level.unwrap_or(0))
+        txn_version(&self.storage)
     }
 
     /// Adds partitions to a transaction. The caller waits for [`Durable`] before it answers.

@@ -13,7 +13,7 @@ use super::markers::Marker;
 use super::partition::ids_of;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::base::{Millis, Offset, TopicPartition, with_causes};
-use crate::coordinator::relocation::is_single_node;
+use crate::coordinator::loader::is_single_node;
 use crate::coordinator::topic::{LoadError, read_between};
 use crate::partition::Partition;
 use crate::txn::{RecordError, TxnState, TxnVersion};

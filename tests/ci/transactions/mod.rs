@@ -3,6 +3,7 @@
 mod chain;
 mod clients;
 mod crash;
+mod grown_topics;
 mod library;
 mod loops;
 pub mod requests;

@@ -32,13 +32,13 @@ const V2: i16 = 12;
 pub const V1: i16 = 11;
 /// The last version of EndTxn that does not tell one transaction of a producer from the next.
 pub const OLD: i16 = 4;
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 #[derive(Clone, Debug)]
 pub struct Producer {
     transactional_id: String,
-    id: i64,
-    epoch: i16,
+    pub id: i64,
+    pub epoch: i16,
     sequence: i32,
 }
 
