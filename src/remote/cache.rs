@@ -29,15 +29,26 @@ struct Slot<V> {
     value: watch::Receiver<Loaded<V>>,
     bytes: u64,
     used_at: Instant,
+    progress: Progress,
+}
+
+/// How far readers have come with an object.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Progress {
+    /// The object was loaded ahead, and no reader has reached it.
+    Prefetched,
+    Reached,
     /// A reader has read the object to its end.
-    is_spent: bool,
+    Spent,
 }
 
 impl<V> Slot<V> {
     fn is_needed(&self, now: Instant) -> bool {
         match &*self.value.borrow() {
             None => true,
-            Some(loaded) => loaded.is_ok() && !self.is_spent && now < self.used_at + IN_USE,
+            Some(loaded) => {
+                loaded.is_ok() && self.progress != Progress::Spent && now < self.used_at + IN_USE
+            }
         }
     }
 }
@@ -105,53 +116,56 @@ impl<V: Send + Sync + 'static> Cache<V> {
         bytes: u64,
         load: impl Fn() -> Pending<V>,
     ) -> Result<Arc<V>, RemoteError> {
-        let mut value = loop {
-            match self.begin(key, (bytes, self.limit), &load) {
+        let value = loop {
+            match self.begin(key, bytes, Progress::Reached, &load) {
                 Some(value) => break value,
                 None => drop(
                     self.runtime.spawn(async { tokio::time::sleep(WAIT_FOR_ROOM).await }).await,
                 ),
             }
         };
-        loop {
-            if let Some(loaded) = value.borrow_and_update().clone() {
-                return loaded;
-            }
-            value.changed().await.map_err(|_| RemoteError::Outdated)?;
-        }
+        loaded(value).await
     }
 
-    /// Begins to load an object that a reader will probably want, if half of the cache is spare.
-    pub fn prefetch(&self, key: &str, bytes: u64, load: impl Fn() -> Pending<V>) {
-        self.begin(key, (bytes, self.limit / 2), &load);
+    /// Begins to load an object that a reader will probably want, if half of the cache is spare. This
+    /// never waits for room, and keeps no object in the cache that a reader has left behind.
+    pub fn prefetch(&self, key: &str, bytes: u64, load: impl Fn() -> Pending<V>) -> Prefetch<V> {
+        Prefetch(self.begin(key, bytes, Progress::Prefetched, &load))
+    }
+
+    /// `None` unless the object is in the cache, or on its way.
+    pub fn progress(&self, key: &str) -> Option<Progress> {
+        self.slots.lock().by_key.get(key).map(|slot| slot.progress)
     }
 
     /// `None` if there is no room.
     fn begin(
         &self,
         key: &str,
-        (bytes, share): (u64, u64),
+        bytes: u64,
+        progress: Progress,
         load: &impl Fn() -> Pending<V>,
     ) -> Option<watch::Receiver<Loaded<V>>> {
         let (mut slots, now) = (self.slots.lock(), Instant::now());
         if let Some(slot) = slots.by_key.get_mut(key) {
             let has_failed = matches!(*slot.value.borrow(), Some(Err(_)));
-            if !has_failed {
-                (slot.used_at, slot.is_spent) = (now, false);
+            if !has_failed && progress == Progress::Reached {
+                (slot.used_at, slot.progress) = (now, progress);
             }
-            if now < slot.used_at + RETRY {
+            if !has_failed || now < slot.used_at + RETRY {
                 return Some(slot.value.clone());
             }
             slots.remove(key);
         }
         // The size comes from the bucket.
         let bytes = bytes.min(self.limit) + SLOT_BYTES;
+        let share = if progress == Progress::Prefetched { self.limit / 2 } else { self.limit };
         if !slots.make_room(bytes, (share, self.limit)) {
             return None;
         }
         let (loaded, value) = watch::channel(None);
         slots.bytes += bytes;
-        let slot = Slot { value: value.clone(), bytes, used_at: now, is_spent: false };
+        let slot = Slot { value: value.clone(), bytes, used_at: now, progress };
         slots.by_key.insert(key.to_owned(), slot);
         drop(slots);
         let (slots, key, load) = (self.slots.clone(), key.to_owned(), load());
@@ -168,7 +182,7 @@ impl<V: Send + Sync + 'static> Cache<V> {
     /// Lets an object go as soon as its room is needed.
     pub fn release(&self, key: &str) {
         if let Some(slot) = self.slots.lock().by_key.get_mut(key) {
-            slot.is_spent = true;
+            slot.progress = Progress::Spent;
         }
     }
 
@@ -177,5 +191,24 @@ impl<V: Send + Sync + 'static> Cache<V> {
         let (slots, now) = (&mut *self.slots.lock(), Instant::now());
         slots.by_key.retain(|_, slot| slot.is_needed(now) || now < slot.used_at + idle);
         slots.bytes = slots.by_key.values().map(|slot| slot.bytes).sum();
+    }
+}
+
+/// An object on its way.
+pub struct Prefetch<V>(Option<watch::Receiver<Loaded<V>>>);
+
+impl<V> Prefetch<V> {
+    /// `None` if there was no room, or if the load failed.
+    pub async fn loaded(self) -> Option<Arc<V>> {
+        loaded(self.0?).await.ok()
+    }
+}
+
+async fn loaded<V>(mut value: watch::Receiver<Loaded<V>>) -> Result<Arc<V>, RemoteError> {
+    loop {
+        if let Some(loaded) = value.borrow_and_update().clone() {
+            return loaded;
+        }
+        value.changed().await.map_err(|_| RemoteError::Outdated)?;
     }
 }

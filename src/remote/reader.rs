@@ -2,14 +2,13 @@
 //! byte of it is served.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
-use super::cache::Cache;
+use super::cache::{Cache, Progress};
 use super::segment::batches;
 use super::{
     BLOCK_BYTES, BlockInfo, Entry, Manifest, Pending, RemoteError, RemoteFolder, SegmentIndex,
@@ -19,8 +18,9 @@ use crate::log::{AbortedTxn, TimedOffset};
 use crate::record::layout::LEADER_EPOCH_AT;
 use crate::record::{Batch, MAX_DECOMPRESSED_BYTES, records};
 
-/// Blocks that are loaded ahead of a reader: after its seek, and once it has moved on.
-const AHEAD: [usize; 2] = [1, 8];
+/// Blocks that are loaded ahead of a reader after its seek, and once it has moved on.
+const AHEAD_AFTER_SEEK: usize = 1;
+const AHEAD: usize = 8;
 const PARALLEL_LOADS: usize = 32;
 const MAX_IDLE: Duration = Duration::from_secs(60);
 
@@ -37,14 +37,6 @@ pub struct RemoteBatches {
     pub records: Bytes,
     /// The aborted transactions that overlap with them, by first offset.
     pub aborted: Vec<AbortedTxn>,
-}
-
-#[derive(Debug)]
-struct Block {
-    bytes: Bytes,
-    was_prefetched: bool,
-    /// Whether a reader has started the read-ahead from here.
-    was_reached: AtomicBool,
 }
 
 /// A segment with its index.
@@ -71,7 +63,7 @@ fn key_of(entry: &Entry) -> String {
 
 #[derive(Debug)]
 pub struct Reader {
-    blocks: Cache<Block>,
+    blocks: Cache<Bytes>,
     indexes: Cache<SegmentIndex>,
     pages: Cache<Vec<Entry>>,
     loads: Arc<Semaphore>,
@@ -111,17 +103,24 @@ impl Reader {
         (max_bytes, at_least_one): (usize, bool),
     ) -> Result<RemoteBatches, RemoteError> {
         let from = from.get();
-        let entry = self.segments(view, from, 1).await?.pop().ok_or(RemoteError::Outdated)?;
-        let segment = self.open(view, entry).await?;
+        let listed = view.manifest.entries_from(from).first().ok_or(RemoteError::Outdated)?;
+        let segments = self.expand(view, listed).await?;
+        let entry = segments.get(segments.partition_point(|segment| segment.end <= from));
+        let segment = self.open(view, entry.ok_or(RemoteError::Outdated)?.clone()).await?;
         let info = *segment.blocks_from(from).first().ok_or(RemoteError::Outdated)?;
-        let block = self.block(&segment, &info).await?;
         let block_end = info.end.min(segment.entry.end);
-        if !block.was_reached.swap(true, Relaxed) {
-            let count = AHEAD[usize::from(block.was_prefetched)];
+        // The next blocks load while the reader still waits for this one.
+        let ahead = match self.blocks.progress(&segment.key(&info)) {
+            None => Some(AHEAD_AFTER_SEEK),
+            Some(Progress::Prefetched | Progress::Spent) => Some(AHEAD),
+            Some(Progress::Reached) => None,
+        };
+        if let Some(count) = ahead {
             self.runtime.spawn(self.clone().read_ahead(view.clone(), block_end, count));
         }
+        let block = self.block(&segment, &info).await?;
         let (mut taken, mut last) = (None::<std::ops::Range<usize>>, from - 1);
-        for batch in batches(&block.bytes).skip_while(|batch| batch.last_offset < from) {
+        for batch in batches(&block).skip_while(|batch| batch.last_offset < from) {
             let start = taken.as_ref().map_or(batch.bytes.start, |taken| taken.start);
             let fits = batch.bytes.end - start <= max_bytes || at_least_one && taken.is_none();
             if !fits || batch.last_offset >= block_end {
@@ -140,6 +139,9 @@ impl Reader {
         if last + 1 == segment.entry.end {
             self.indexes.release(&key_of(&segment.entry));
         }
+        if last + 1 == listed.end && listed.is_page {
+            self.pages.release(&key_of(listed));
+        }
         let all = segment.index.aborted.iter().chain(&view.manifest.torn);
         let overlapping = all.filter(|(_, first, end)| *end >= from && *first <= last);
         let mut aborted =
@@ -148,7 +150,7 @@ impl Reader {
             }));
         aborted.sort_unstable();
         aborted.dedup_by_key(|it| (it.first_offset, it.producer_id));
-        Ok(RemoteBatches { records: block.bytes.slice(taken), aborted })
+        Ok(RemoteBatches { records: block.slice(taken), aborted })
     }
 
     /// The first record below `bound` whose timestamp is at or above `timestamp`.
@@ -174,7 +176,7 @@ impl Reader {
                     }
                     let block = self.block(&segment, info).await?;
                     self.blocks.release(&segment.key(info));
-                    let found = super::blocking(|| first_at(&block.bytes, timestamp, &offsets));
+                    let found = super::blocking(|| first_at(&block, timestamp, &offsets));
                     let found = found.map_err(|why| segment.folder.damaged(&info.name(), why))?;
                     if found.is_some() {
                         return Ok(found);
@@ -195,92 +197,87 @@ impl Reader {
         Ok(Millis(live.map(|entry| entry.max_timestamp).max().unwrap_or(-1)))
     }
 
-    async fn read_ahead(self: Arc<Reader>, view: View, from: i64, mut count: usize) {
-        // The reader meets and reports any failure itself.
-        for entry in self.segments(&view, from, count).await.unwrap_or_default() {
-            if count == 0 {
-                return;
-            }
-            let (reader, view, most) = (self.clone(), view.clone(), count);
-            // The blocks of a segment that the reader is in are known; others are estimated.
-            let blocks = match entry.base < from {
-                true => self
-                    .open(&view, entry.clone())
-                    .await
-                    .map_or(most, |it| it.blocks_from(from).len()),
-                false => entry.bytes.div_ceil(BLOCK_BYTES as u64) as usize,
+    /// The reader meets and reports any failure itself.
+    async fn read_ahead(self: Arc<Reader>, view: View, from: i64, count: usize) -> Option<()> {
+        let mut left = count;
+        for listed in view.manifest.entries_from(from) {
+            let (key, load) = (key_of(listed), || load_page(&view, listed));
+            let segments = match listed.is_page {
+                true => self.pages.prefetch(&key, listed.index_bytes, load).loaded().await?,
+                false => Arc::new(vec![listed.clone()]),
             };
-            count = count.saturating_sub(blocks.max(1));
-            self.runtime.spawn(async move {
-                let Ok(segment) = reader.open(&view, entry).await else { return };
-                for info in segment.blocks_from(from).iter().take(most) {
-                    let load = || reader.load_block(&segment, *info, true);
-                    reader.blocks.prefetch(&segment.key(info), info.bytes.into(), load);
+            for entry in segments.iter().filter(|entry| entry.end > from) {
+                if left == 0 && count == AHEAD_AFTER_SEEK {
+                    return Some(());
                 }
-            });
-        }
-    }
-
-    /// Up to `count` segments, from the one with the offset `from` on.
-    async fn segments(
-        &self,
-        view: &View,
-        from: i64,
-        count: usize,
-    ) -> Result<Vec<Entry>, RemoteError> {
-        let mut found = Vec::new();
-        for entry in view.manifest.entries_from(from) {
-            let (segments, left) = (self.expand(view, entry).await?, count - found.len());
-            let first = segments.partition_point(|segment| segment.end <= from);
-            found.extend(segments[first..].iter().take(left).cloned());
-            if found.len() == count {
-                break;
+                // An index is loaded a step earlier than its blocks, which could not begin without it.
+                let folder = entry.folder(&view.folder).ok()?;
+                let load = || load_index(&folder, entry);
+                let index = self.indexes.prefetch(&key_of(entry), entry.index_bytes, load);
+                if left == 0 {
+                    return Some(());
+                }
+                let (reader, own, most) = (self.clone(), entry.clone(), left);
+                let prefetch = async move {
+                    let segment = Segment { entry: own, folder, index: index.loaded().await? };
+                    let blocks = segment.blocks_from(from);
+                    for info in blocks.iter().take(most) {
+                        let load = || reader.load_block(&segment, *info);
+                        reader.blocks.prefetch(&segment.key(info), info.bytes.into(), load);
+                    }
+                    Some(blocks.len())
+                };
+                // The blocks of the reader's own segment are known; those of others are estimated.
+                let blocks = if entry.base < from {
+                    prefetch.await?
+                } else {
+                    self.runtime.spawn(prefetch);
+                    entry.bytes.div_ceil(BLOCK_BYTES as u64) as usize
+                };
+                left = left.saturating_sub(blocks.max(1));
             }
         }
-        Ok(found)
+        Some(())
     }
 
     async fn expand(&self, view: &View, entry: &Entry) -> Result<Arc<Vec<Entry>>, RemoteError> {
         if !entry.is_page {
             return Ok(Arc::new(vec![entry.clone()]));
         }
-        let load = || -> Pending<Vec<Entry>> {
-            let (entry, folder) = (entry.clone(), view.folder.clone());
-            Box::pin(async move { entry.load_page(&folder).await })
-        };
-        self.pages.get(&key_of(entry), entry.index_bytes, load).await
+        self.pages.get(&key_of(entry), entry.index_bytes, || load_page(view, entry)).await
     }
 
     async fn open(&self, view: &View, entry: Entry) -> Result<Segment, RemoteError> {
         let folder = entry.folder(&view.folder)?;
-        let load = || -> Pending<SegmentIndex> {
-            let (entry, folder) = (entry.clone(), folder.clone());
-            Box::pin(async move { SegmentIndex::load(&folder, &entry).await })
-        };
+        let load = || load_index(&folder, &entry);
         let index = self.indexes.get(&key_of(&entry), entry.index_bytes, load).await?;
         Ok(Segment { entry, folder, index })
     }
 
-    async fn block(&self, segment: &Segment, info: &BlockInfo) -> Result<Arc<Block>, RemoteError> {
-        let load = || self.load_block(segment, *info, false);
+    async fn block(&self, segment: &Segment, info: &BlockInfo) -> Result<Arc<Bytes>, RemoteError> {
+        let load = || self.load_block(segment, *info);
         self.blocks.get(&segment.key(info), info.bytes.into(), load).await
     }
 
-    fn load_block(
-        &self,
-        segment: &Segment,
-        info: BlockInfo,
-        was_prefetched: bool,
-    ) -> Pending<Block> {
+    fn load_block(&self, segment: &Segment, info: BlockInfo) -> Pending<Bytes> {
         let (folder, loads) = (segment.folder.clone(), self.loads.clone());
         let is_restored = segment.entry.source.is_some();
         Box::pin(async move {
             let _permit = loads.acquire().await;
             let bytes = info.load(&folder).await?;
-            let bytes = if is_restored { in_epoch_zero(bytes) } else { bytes };
-            Ok(Block { bytes, was_prefetched, was_reached: AtomicBool::new(false) })
+            Ok(if is_restored { in_epoch_zero(bytes) } else { bytes })
         })
     }
+}
+
+fn load_page(view: &View, entry: &Entry) -> Pending<Vec<Entry>> {
+    let (entry, folder) = (entry.clone(), view.folder.clone());
+    Box::pin(async move { entry.load_page(&folder).await })
+}
+
+fn load_index(folder: &RemoteFolder, entry: &Entry) -> Pending<SegmentIndex> {
+    let (entry, folder) = (entry.clone(), folder.clone());
+    Box::pin(async move { SegmentIndex::load(&folder, &entry).await })
 }
 
 /// See [`Entry::epoch_of`].

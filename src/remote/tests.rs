@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 
-use super::cache::Cache;
+use super::cache::{Cache, Progress};
 use super::*;
 use crate::config::{BucketUrl, RemoteConfig};
 
@@ -97,6 +97,18 @@ async fn cache_loads_once_and_keeps_its_limit() {
         cache.release(&key);
         assert!(cache.bytes() <= 100_000);
     }
+}
+
+#[tokio::test]
+async fn late_prefetch_keeps_no_spent_object() {
+    let cache = Cache::new(100_000, Handle::current());
+    let load = || -> Pending<()> { Box::pin(async { Ok(()) }) };
+    cache.get("read", 60_000, load).await.unwrap();
+    cache.release("read");
+    assert!(cache.prefetch("read", 60_000, load).loaded().await.is_some());
+    // The next object gets its room at once.
+    cache.get("next", 60_000, load).now_or_never();
+    assert_eq!((cache.progress("read"), cache.progress("next")), (None, Some(Progress::Reached)));
 }
 
 #[test]
