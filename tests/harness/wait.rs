@@ -3,8 +3,8 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Ends a test that hangs. Nothing takes nearly as long, even on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+/// Ends a test that hangs. On a busy machine, the start of Apache Kafka alone can take two minutes.
+pub const PATIENCE: Duration = Duration::from_secs(300);
 
 /// Waits for a value.
 #[track_caller]

@@ -235,7 +235,7 @@ fn old_timestamp_does_not_expire_newer_records() {
     }
     assert_eq!(raw.produce("old", &old).error_code, 0);
     // Retention has run once the expired record is deleted; a second one shows that it ran again.
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     for start in 1..=2 {
         while raw.list("old", -2, -1).offset < start {
             assert!(Instant::now() < end, "retention does not come");

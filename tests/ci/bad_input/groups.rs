@@ -15,7 +15,7 @@ use harness::broker::Broker;
 use harness::offsets::Commit;
 use harness::raw::Raw;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// A connection to a broker whose group coordinator is ready.
 fn coordinator(broker: &Broker) -> Raw {

@@ -14,7 +14,7 @@ use harness::cluster::proxy::Proxy;
 use harness::peers::java;
 use harness::process::{Running, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// Records per second.
 const RATE: u64 = 1000;
 const SECONDS: u64 = 3;

@@ -11,7 +11,7 @@ use harness::peers::{fetched, kafka_tool};
 use harness::process::run;
 use harness::records::{Record, assert_same, from_lines, one_of_each, to_lines};
 
-const DEADLINE: Duration = Duration::from_secs(90);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// The codec of each partition.
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];

@@ -13,7 +13,7 @@ use harness::peers::{fetched, kafka_tool};
 use harness::process::Running;
 use harness::records::{Record, from_lines, one_of_each};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Small records with this value.
 fn small(value: &str, count: usize) -> Vec<Record> {

@@ -14,7 +14,7 @@ use harness::loads::load::{Target, read_all};
 use harness::peers::kafka_tool;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(120);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PROPERTIES: [(&str, &str); 3] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "500"),

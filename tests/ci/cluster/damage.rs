@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use bytes::Bytes;
 use klog::record::{Batch, split_batches};
@@ -31,7 +30,7 @@ fn fill(cluster: &KafkaCluster) {
         cluster.create_replicated(topic, &[SEGMENTS, policy]);
         let mut produce = checkout::klog();
         produce.args(["produce", topic, "-K", "=", "-b", &cluster.bootstrap()]);
-        run(&mut produce, lines.as_bytes(), Duration::from_secs(60)).output();
+        run(&mut produce, lines.as_bytes(), harness::wait::PATIENCE).output();
     }
     cluster.until_in_sync(&TOPICS.map(|(topic, _)| topic), 3);
 }
@@ -168,7 +167,7 @@ fn scrub_names_the_replica_with_other_records() {
     let scrub = |cluster: &KafkaCluster| {
         let mut scrub = checkout::klog();
         scrub.args(["cluster", "scrub", "--format", "json", "-b", &cluster.bootstrap()]);
-        run(&mut scrub, b"", Duration::from_secs(120))
+        run(&mut scrub, b"", harness::wait::PATIENCE)
     };
     let same = scrub(&cluster);
     assert!(same.ok && same.stdout.is_empty(), "{}", same.stderr);

@@ -20,7 +20,7 @@ use harness::raw::Raw;
 const REASSIGN: &str = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
 const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
 const LOG_DIRS: &str = "org.apache.kafka.tools.LogDirsCommand";
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PROPERTIES: [(&str, &str); 4] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "500"),

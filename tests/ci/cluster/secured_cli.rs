@@ -13,7 +13,7 @@ use harness::local_cluster::LocalCluster;
 use harness::ports::free_address;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
 fn klog(line: &str, properties: Option<&Path>, input: &str) -> Finished {

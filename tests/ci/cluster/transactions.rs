@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use klog::wire::end_txn::EndTxnRequest;
+
 use crate::transactions::requests::{OLD, Producer, V1};
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::loads::cluster_load::PROPERTIES;
@@ -85,7 +87,9 @@ fn coordinator_that_is_cut_off_does_not_confirm_a_commit() {
     let others = [(first + 1) % 3, (first + 2) % 3];
     others.iter().for_each(|other| cluster.brokers[*other].pause());
     raw.send(OLD, &producer.end_request(true));
-    let is_silent = raw.is_silent_for(Duration::from_secs(1));
+    // On a busy machine, the coordinator may have lost its followers or its role, and refuse at once.
+    let is_confirmed = !raw.is_silent_for(Duration::from_secs(1))
+        && raw.receive::<EndTxnRequest>(OLD).1.error_code == 0;
     others.iter().for_each(|other| cluster.brokers[*other].resume());
-    assert!(is_silent, "the coordinator has answered without its followers");
+    assert!(!is_confirmed, "the coordinator has confirmed a commit without its followers");
 }

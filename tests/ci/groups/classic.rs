@@ -22,7 +22,7 @@ use harness::raw::{Raw, batch};
 
 pub const GROUPS: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 pub const CONSUMER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
-pub const DEADLINE: Duration = Duration::from_secs(60);
+pub const DEADLINE: Duration = harness::wait::PATIENCE;
 
 const SHORT_SESSIONS: (&str, &str) = ("group.min.session.timeout.ms", "100");
 

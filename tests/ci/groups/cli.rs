@@ -32,7 +32,7 @@ fn run_klog(broker: &Broker, line: &str, input: &str) -> Finished {
     let mut command = checkout::klog();
     command.arg("groups").args(line.split_whitespace());
     command.env("KLOG_BOOTSTRAP_SERVERS", broker.address());
-    run(&mut command, input.as_bytes(), Duration::from_secs(60))
+    run(&mut command, input.as_bytes(), harness::wait::PATIENCE)
 }
 
 /// The JSON lines of a `klog groups` command.

@@ -23,7 +23,7 @@ use harness::raw::Raw;
 use harness::seed::{self, rounds};
 use harness::signal::{self, Signal};
 
-const DEADLINE: Duration = Duration::from_secs(90);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PARTITIONS: i32 = 6;
 
 #[test]

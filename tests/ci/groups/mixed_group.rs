@@ -17,7 +17,7 @@ use harness::clients::members::{Client, Member, MemberOutput, parse_output};
 use harness::raw::Raw;
 use harness::records::Record;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PARTITIONS: i32 = 20;
 
 /// Group `g` on topic `t`.

@@ -1,8 +1,6 @@
 //! Streams groups (KIP-1071) with raw heartbeats. klog and Apache Kafka answer them alike, and
 //! continue each other's groups in one data directory.
 
-use std::time::Duration;
-
 use klog::wire::consumer_group_heartbeat::ConsumerGroupHeartbeatRequest;
 use klog::wire::find_coordinator::FindCoordinatorRequest;
 use klog::wire::incremental_alter_configs::{
@@ -79,7 +77,7 @@ pub fn join(group: &str, member: &str, topology: Topology) -> Heartbeat {
 fn run_klog(broker: &Broker, line: &str) -> Finished {
     let mut command = checkout::klog();
     command.args(line.split_whitespace()).env("KLOG_BOOTSTRAP_SERVERS", broker.address());
-    run(&mut command, b"", Duration::from_secs(60))
+    run(&mut command, b"", harness::wait::PATIENCE)
 }
 
 /// The JSON lines of a `klog groups` command.

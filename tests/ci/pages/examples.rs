@@ -36,7 +36,7 @@ fn readme_examples_work_as_typed() {
     let mut command = Command::new("bash");
     command.args(["-c", &script]).current_dir(home.path());
     command.env_remove("LD_LIBRARY_PATH").env("PATH", path).env("KLOG_BOOTSTRAP_SERVERS", &address);
-    let printed = run(&mut command, b"", Duration::from_secs(60)).text();
+    let printed = run(&mut command, b"", harness::wait::PATIENCE).text();
     assert!(printed.contains("a Kafka-compatible log"), "kcat printed no README\n{printed}");
     assert!(printed.contains(r#""key":"k1""#), "{printed}");
 }
@@ -76,7 +76,7 @@ fn systemd_accepts_the_unit_file() {
     let verify = |unit: &Path| {
         let mut command = Command::new("systemd-analyze");
         command.args(["verify", "--man=no"]).arg(unit);
-        run(&mut command, b"", Duration::from_secs(30))
+        run(&mut command, b"", harness::wait::PATIENCE)
     };
     let accepted = verify(&unit);
     assert!(accepted.ok && !accepted.stderr.contains("klog.service"), "{accepted:?}");

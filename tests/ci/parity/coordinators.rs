@@ -36,7 +36,7 @@ const ILLEGAL_GENERATION: i16 = 22;
 const UNKNOWN_MEMBER_ID: i16 = 25;
 const CONCURRENT_TRANSACTIONS: i16 = 51;
 const GROUP_ID_NOT_FOUND: i16 = 69;
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Connects to a broker with topic `t` and coordinators for groups and transactions.
 fn connect(broker: &Broker) -> Raw {

@@ -1,6 +1,6 @@
 //! Apache Kafka's command-line tools with default settings (so the producer is idempotent).
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use harness::broker::Broker;
 use harness::dump::dump;
@@ -33,7 +33,7 @@ fn refused(broker: &Broker, main: &str, arguments: &str) -> String {
 /// Waits until the tool lists exactly these topics. Kafka's broker learns of a change a moment
 /// after its controller.
 fn until_listed(broker: &Broker, wanted: &[&str]) {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     loop {
         let listed = tool(broker, TOPICS, "--list", "");
         if listed.split_whitespace().eq(wanted.iter().copied()) {

@@ -65,7 +65,7 @@ impl Node {
         let (out, err) = (log().expect("a log"), log().expect("a log"));
         let child = command.stdin(Stdio::null()).stdout(out).stderr(err).spawn();
         let mut node = Node { child: child.expect("the broker starts"), home };
-        let end = Instant::now() + Duration::from_secs(90);
+        let end = Instant::now() + harness::wait::PATIENCE;
         while TcpStream::connect(address).is_err() {
             let ended = node.child.try_wait().expect("a child can be waited for");
             assert!(ended.is_none() && Instant::now() < end, "no broker: {}", node.log());
@@ -105,7 +105,7 @@ fn addresses_for(address: &str) -> Vec<String> {
     let cluster = raw.call(1, &DescribeClusterRequest::default());
     named.extend(cluster.brokers.iter().map(|broker| format!("{}:{}", broker.host, broker.port)));
     for version in [2, 4] {
-        let end = Instant::now() + Duration::from_secs(60);
+        let end = Instant::now() + harness::wait::PATIENCE;
         let (key, coordinator_keys) = match version {
             2 => ("group".into(), vec![]),
             _ => ("".into(), vec!["group".into()]),
@@ -158,7 +158,7 @@ fn listener_at_all_addresses_accepts_both_families() {
     for host in &hosts[..if has_ipv6 { 2 } else { 1 }] {
         for port in [&a, &b] {
             // Kafka opens one listener after the other.
-            let end = Instant::now() + Duration::from_secs(30);
+            let end = Instant::now() + harness::wait::PATIENCE;
             while TcpStream::connect(format!("{host}:{port}")).is_err() {
                 assert!(Instant::now() < end, "nobody listens at {host}:{port}");
                 std::thread::sleep(Duration::from_millis(20));

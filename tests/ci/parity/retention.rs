@@ -14,7 +14,7 @@ use harness::clients::librdkafka::{Admin, read_to_end};
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch_at};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const EARLIEST: i64 = -2;
 /// Frequent retention and compaction. The cleaners handle compacted topics.
 const EAGER: [(&str, &str); 3] = [

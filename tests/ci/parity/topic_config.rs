@@ -102,7 +102,7 @@ fn describe(
 
 /// Waits until a config has this value. Kafka's broker learns of a change after its controller.
 fn wait_for(raw: &mut Raw, resource: (i8, &str), name: &str, value: &str) {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     loop {
         let configs = describe(raw, resource);
         let found = configs.get(name).and_then(|config| config.value.as_deref());
@@ -250,7 +250,7 @@ fn cleaner_backoff_changes_at_run_time() {
     assert!(segments() > 4_000_000, "it was compacted before it was asked for");
     let cleaners = [("log.cleaner.backoff.ms", "50"), ("log.cleaner.threads", "2")];
     assert_eq!(set(&mut raw, (BROKER, ALL), &cleaners), ErrorCode::None);
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while segments() > 2_000_000 {
         assert!(Instant::now() < end, "{} bytes are left", segments());
         thread::sleep(Duration::from_millis(50));
@@ -267,7 +267,7 @@ fn topic_without_a_cleanup_policy_keeps_old_records() {
         // From the year 2023.
         assert_eq!(raw.produce(topic, &batch(&[b"a"])).error_code, 0);
     }
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while raw.list("deleted", -2, -1).offset == 0 {
         assert!(Instant::now() < end, "retention deleted nothing");
         thread::sleep(Duration::from_millis(50));
@@ -395,7 +395,7 @@ fn message_size_and_connection_limits_change_at_run_time() {
     let limits = [("message.max.bytes", "10000"), ("max.connections.per.ip", "15")];
     assert_eq!(set(&mut raw, (BROKER, ALL), &limits), ErrorCode::None);
     wait_for(&mut raw, (TOPIC, "t"), "max.message.bytes", "10000");
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while raw.produce("t", &large).error_code == too_large {
         assert!(Instant::now() < end, "the old limit is in effect");
         thread::sleep(Duration::from_millis(20));

@@ -132,7 +132,7 @@ fn topics_get_more_partitions_independently() {
     let codes: Vec<i16> = codes.iter().map(|result| result.error_code).collect();
     assert_eq!(codes, [0, INVALID_PARTITIONS, UNKNOWN_TOPIC_OR_PARTITION]);
     // Kafka responds before its brokers know of the change.
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while raw.describe("a").partitions.len() < 4 {
         assert!(Instant::now() < end, "the new partitions do not come");
         thread::sleep(Duration::from_millis(20));

@@ -10,7 +10,7 @@ use crate::security::logins::{Guarded, PASSWORD};
 use harness::checkout;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// Clients of the listener without SASL administer the broker.
 const SETTINGS: &str = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n\
      super.users=User:ANONYMOUS\n";

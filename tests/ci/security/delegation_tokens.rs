@@ -15,7 +15,7 @@ use harness::peers::{Printed, fetched, kafka_tool};
 use harness::process::{Finished, run};
 use harness::wait::until;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 /// The secret behind all tokens. No log may contain it.

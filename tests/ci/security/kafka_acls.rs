@@ -1,6 +1,6 @@
 //! Apache Kafka's `kafka-acls`.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use harness::broker::Broker;
 use harness::peers::kafka_tool;
@@ -20,7 +20,7 @@ fn acls(broker: &Broker, arguments: &str) -> String {
 /// Waits until the tool lists so many ACLs. Kafka's broker learns of a change a moment after its
 /// controller.
 fn until_listed(broker: &Broker, arguments: &str, count: usize) -> String {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     loop {
         let listed = acls(broker, &format!("--list {arguments}"));
         if listed.matches("operation=").count() == count {

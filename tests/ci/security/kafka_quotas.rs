@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use harness::broker::Broker;
 use harness::peers::{Printed, kafka_tool};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Runs `kafka-configs`.
 pub fn configs(address: &str, arguments: &str) -> Printed {

@@ -16,7 +16,7 @@ use harness::peers::{fetched, kafka_tool};
 use harness::process::run;
 use harness::records::{Record, from_lines, to_lines};
 
-const DEADLINE: Duration = Duration::from_secs(90);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// A folder with the files of an administrator.
 pub fn certificates() -> TempDir {
@@ -159,7 +159,7 @@ fn renewed_certificate_is_used_without_a_restart() {
         cat new.pem server.key > next.pem
         mv next.pem both.pem";
     run_lines(folder.path(), renew);
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while serial() == old {
         assert!(Instant::now() < end, "the old certificate is still in use");
         thread::sleep(Duration::from_millis(500));

@@ -15,7 +15,7 @@ use harness::klog_only::{KlogOnly, klog_with};
 use harness::ports::free_address;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Checks a configuration for a listener with TLS. In the text, `@` stands for the folder.
 fn check(folder: &Path, properties: &str) -> Finished {

@@ -20,7 +20,7 @@ use harness::peers::{fetched, kafka_tool, source};
 use harness::ports::free_address;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const MODULES: &str = "org.apache.kafka.common.security";
 /// The password of every account. No log and no error may contain it.

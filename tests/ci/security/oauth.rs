@@ -16,7 +16,7 @@ use harness::issuer::{CLASSES, SECRET, accept_tokens, issuer, token_url};
 use harness::peers::{fetched, kafka_tool, source};
 use harness::process::run;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// The clients that leave it to the program to get a token.
 const WITH_TOKEN: [&str; 5] = ["kafka-python", "aiokafka", "franz-go", "sarama", "kafkajs"];
 

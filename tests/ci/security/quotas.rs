@@ -19,7 +19,7 @@ use harness::peers::kafka_tool;
 use harness::process::{Running, run};
 use harness::raw::{PRODUCE, Raw, batch, produce_request};
 
-const DEADLINE: Duration = Duration::from_secs(120);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// With one window, no client may begin with a burst.
 const SHORT: [(&str, &str); 2] = [("quota.window.num", "1"), ("controller.quota.window.num", "1")];
 /// Bytes per second.

@@ -20,7 +20,7 @@ use harness::peers;
 use harness::ports::free_address;
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const LISTENERS: [&str; 6] = ["PLAINTEXT", "SSL", "SASL_SSL", "SASL_PLAINTEXT", "MTLS", "TOKENS"];
 /// The lifetime of a login with PLAIN on SASL_PLAINTEXT.
 const SESSION: Duration = Duration::from_millis(1500);

@@ -11,7 +11,7 @@ use harness::local_cluster::LocalCluster;
 use harness::peers::{Printed, kafka_tool};
 use harness::process::{Finished, run};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Runs `kafka-configs --entity-type users` with more arguments.
 fn configs(broker: &Broker, arguments: &[&str]) -> Printed {

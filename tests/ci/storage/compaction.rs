@@ -15,7 +15,7 @@ use harness::offsets::Commit;
 use harness::raw::Raw;
 use harness::records::Record;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// The minimum that Kafka accepts.
 const SEGMENT: &str = "1048576";
 const KEYS: usize = 50;
@@ -143,7 +143,7 @@ fn kafka_continues_with_a_log_that_klog_compacted() {
     dump(&broker, "t-0");
     broker.hand_over();
     // Kafka accepts connections before it knows its high watermark.
-    let end = Instant::now() + Duration::from_secs(30);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while read(&broker).is_empty() && Instant::now() < end {
         std::thread::sleep(Duration::from_millis(50));
     }

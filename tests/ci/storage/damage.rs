@@ -295,7 +295,7 @@ fn flipped_bit_takes_only_its_partition_offline() {
 /// below it.
 fn wait_for_checkpoint(broker: &Broker, line: &str) {
     let path = broker.data_dir().join("recovery-point-offset-checkpoint");
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while !fs::read_to_string(&path).unwrap_or_default().lines().any(|there| there == line) {
         assert!(Instant::now() < end, "no checkpoint says {line}");
         std::thread::sleep(Duration::from_millis(10));
@@ -311,7 +311,7 @@ fn scrub_finds_a_flipped_bit_without_a_fetch() {
     flip_a_bit(&broker, "rotten-0", Which::Second);
     broker.restart();
     let mut raw = Raw::connect(broker.address());
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while offline_replicas(&raw.describe("rotten")).is_empty() {
         assert!(Instant::now() < end, "the scrub found nothing");
         std::thread::sleep(Duration::from_millis(10));

@@ -344,7 +344,7 @@ fn producer_reports_the_brokers_reason_for_its_retries() {
     let mut input = child.stdin.take().expect("a pipe");
     // After the first record, the producer has several batches in flight.
     input.write_all(b"first\n").expect("it reads");
-    let (mut raw, end) = (two.raw(), Instant::now() + Duration::from_secs(60));
+    let (mut raw, end) = (two.raw(), Instant::now() + harness::wait::PATIENCE);
     while raw.latest("b") < 3 {
         assert!(Instant::now() < end, "the first record does not come");
         thread::sleep(Duration::from_millis(10));
@@ -506,7 +506,7 @@ fn compaction_on_a_full_disk_completes_once_there_is_space() {
     };
     let before = bytes();
     let until = |what: &str, holds: &dyn Fn() -> bool| {
-        let end = Instant::now() + Duration::from_secs(30);
+        let end = Instant::now() + harness::wait::PATIENCE;
         while !holds() {
             assert!(Instant::now() < end, "{what}: {} of {before} bytes", bytes());
             thread::sleep(Duration::from_millis(5));

@@ -125,7 +125,7 @@ pub fn compact(broker: &Broker) {
         (0..30).for_each(|at| librdkafka::send(&producer, "compacted", &record(at)));
         librdkafka::flush(&producer);
     }
-    let end = Instant::now() + Duration::from_secs(30);
+    let end = Instant::now() + harness::wait::PATIENCE;
     let first = folder.join("00000000000000000000.log");
     while klogs(&first, &["--records"]).len() >= 30 {
         assert!(Instant::now() < end, "it is not compacted\n{}", broker.log());

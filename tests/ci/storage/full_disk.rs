@@ -151,7 +151,7 @@ impl Drop for Tmpfs {
 
 /// Produces until the broker accepts the records.
 fn produce_once_there_is_room(raw: &mut Raw, topic: &str) {
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while raw.produce(topic, &batch(&[b"1", b"2"])).error_code != 0 {
         assert!(Instant::now() < end, "{topic} takes no records");
         thread::sleep(Duration::from_millis(50));

@@ -18,7 +18,7 @@ use harness::raw::{Raw, batch_of};
 
 const TOPIC: &str = "t";
 const OUT_OF_ORDER_SEQUENCE_NUMBER: i16 = 45;
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 #[test]
 fn last_five_batches_are_recognised_after_kill_9() {

@@ -22,7 +22,7 @@ use harness::history::{Promise, assert_none, check};
 use harness::loads::load::{IDEMPOTENT, Load, Target, read_all};
 use harness::raw::{Raw, batch};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const LOG_DIR_NOT_FOUND: i16 = 57;
 const UNKNOWN_TOPIC_OR_PARTITION: i16 = 3;
 const INVALID_REQUEST: i16 = 42;

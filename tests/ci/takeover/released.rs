@@ -21,7 +21,7 @@ use harness::offsets::until_ready;
 use harness::raw::Raw;
 
 const F17D341: &str = include_str!("released/f17d341.txt");
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const SETTINGS: [(&str, &str); 3] = [
     // Kafka lists the remains of a moved group until it looks for groups without offsets.
     ("offsets.retention.check.interval.ms", "1000"),

@@ -185,7 +185,7 @@ impl Node {
     pub fn serve_with(&self, option: &str) -> Finished {
         let mut command = klog(&["serve", option, "--config"]);
         command.arg(&self.config);
-        harness::process::run(&mut command, b"", std::time::Duration::from_secs(30))
+        harness::process::run(&mut command, b"", harness::wait::PATIENCE)
     }
 }
 

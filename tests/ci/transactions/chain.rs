@@ -20,7 +20,7 @@ use harness::loads::txn_history::End;
 use harness::loads::txn_load::Load;
 use harness::seed::{self, rounds};
 
-const DEADLINE: Duration = Duration::from_secs(120);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 const PARTITIONS: i32 = 8;
 const STAGES: usize = 3;
 /// The number of replies that a network failure loses.

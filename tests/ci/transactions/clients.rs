@@ -109,7 +109,7 @@ fn kcat(broker: &Broker, isolation: Isolation, topic: &str) -> Vec<Found> {
     command.args(["-b", broker.address(), "-C", "-e", "-q", "-t", topic, "-f", "%p %o %s\n"]);
     command.args(["-X", "fetch.wait.max.ms=20", "-X"]);
     command.arg(format!("isolation.level=read_{}", isolation.name()));
-    let text = run(&mut command, b"", Duration::from_secs(60)).text();
+    let text = run(&mut command, b"", harness::wait::PATIENCE).text();
     let found = |line: &str| {
         let mut words = line.split(' ');
         let mut word = || words.next().expect("three words");
@@ -184,7 +184,7 @@ fn all_wait_at_what_is_open(scene: &mut Scene) {
 
 /// Waits until partition 0 ends at this offset.
 fn until_end(broker: &Broker, topic: &str, wanted: i64) {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     let mut raw = Raw::connect(broker.address());
     while raw.end(topic, 0, Isolation::Uncommitted) != wanted {
         assert!(Instant::now() < end, "{topic} does not end at {wanted}");
@@ -256,7 +256,7 @@ fn each_commits_and_aborts_offsets(scene: &mut Scene) {
 
 /// Waits for a condition: the producer's commit returns before the last marker is written.
 fn until(mut done: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + harness::wait::PATIENCE;
     while !done() {
         assert!(Instant::now() < end, "the offsets are not decided");
         std::thread::sleep(Duration::from_millis(10));

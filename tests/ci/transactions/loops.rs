@@ -12,7 +12,7 @@ use harness::clients::transactor::Client;
 use harness::clients::transformer::{Identity, Stage, Worker};
 use harness::loads::txn_load::Load;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 /// Enough for several transactions of up to 100 records, including an aborted one.
 const ENOUGH: usize = 600;
 

@@ -15,7 +15,7 @@ use harness::clients::transactor::{Client, Isolation, Transactor};
 use harness::peers::kafka_tool;
 use harness::raw::{self, Raw};
 
-const DEADLINE: Duration = Duration::from_secs(120);
+const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Runs the tool, and returns the rows of its table by the names of the columns.
 fn rows(broker: &Broker, arguments: &str) -> Vec<Row> {

@@ -52,6 +52,7 @@ pub fn brokers(klog: usize) -> Vec<Program> {
 }
 
 pub fn campaign(mut cluster: KafkaCluster, faults: &[(usize, Fault)], random: &mut StdRng) {
+    let _alone = super::kafka_cluster::CROWDED.lock();
     let begun = Instant::now();
     let clients = Clients::start(&cluster);
     let step = |what: &str| println!("{:>5.1} s: {what}", begun.elapsed().as_secs_f32());

@@ -4,7 +4,6 @@
 //! `KLOG_NODE_LOGS` names a folder that keeps the logs of the last cluster, and all its files after a failure.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use klog::base::TopicId;
 use klog::net::ConnectionSettings;
@@ -30,6 +29,10 @@ const BETWEEN_BROKERS: [&str; 2] = [
     "inter.broker.listener.name=BROKERS",
     "listener.security.protocol.map=BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
 ];
+
+/// A test holds this while its many clients fill the machine. New clusters wait meanwhile, as their
+/// JVMs and those of the test would starve each other.
+pub(super) static CROWDED: std::sync::Mutex<()> = std::sync::Mutex::new(());
 
 /// A running cluster. Its processes are killed when it is dropped, and their logs are printed if
 /// the test fails.
@@ -76,6 +79,7 @@ impl KafkaCluster {
         brokers: &[Program],
         properties: &[(&str, &str)],
     ) -> KafkaCluster {
+        drop(CROWDED.lock());
         let home = TempDir::new().expect("a temporary folder can be made");
         let node = |id: i32, program: Program| {
             let host = if id < FIRST_CONTROLLER { id } else { id - FIRST_CONTROLLER + 1 };
@@ -163,7 +167,7 @@ impl KafkaCluster {
         for config in configs {
             create.args(["--config", config]);
         }
-        run(&mut create, b"", Duration::from_secs(60)).output();
+        run(&mut create, b"", crate::wait::PATIENCE).output();
     }
 
     /// The brokers' addresses, for `bootstrap.servers`.

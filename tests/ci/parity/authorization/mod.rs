@@ -137,7 +137,7 @@ impl Side {
             permission_type: 1,
             ..Default::default()
         };
-        let end = Instant::now() + Duration::from_secs(20);
+        let end = Instant::now() + harness::wait::PATIENCE;
         while self.admin.call(3, &wanted).resources.is_empty() == is_there {
             assert!(Instant::now() < end, "the broker does not learn of a changed ACL");
             std::thread::sleep(Duration::from_millis(5));
@@ -323,7 +323,7 @@ fn regular_expression_matches_only_described_topics() {
         topic_partitions: Some(Vec::new()),
         ..Default::default()
     };
-    let end = Instant::now() + Duration::from_secs(30);
+    let end = Instant::now() + harness::wait::PATIENCE;
     let assigned = loop {
         let response = raw.call(1, &request);
         let is_transient = TRANSIENT.contains(&response.error_code);

@@ -72,7 +72,7 @@ impl TestBroker {
     }
 
     fn wait_for(&mut self, mut is_there: impl FnMut(&mut Raw) -> bool) {
-        let end = Instant::now() + Duration::from_secs(60);
+        let end = Instant::now() + harness::wait::PATIENCE;
         while !is_there(&mut self.raw) {
             assert!(Instant::now() < end, "the broker does not get ready");
             std::thread::sleep(Duration::from_millis(20));
