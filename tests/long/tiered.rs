@@ -196,10 +196,15 @@ fn memory_does_not_grow_with_the_bucket() {
         broker.stop();
         broker.restart();
         until("the leader serves", || Raw::connect(broker.address()).offset_at(EARLIEST).ok());
-        assert!(user.command("consume t -e").stdout(Stdio::null()).status().unwrap().success());
+        // The allocator keeps more memory after more work, so both sizes get the same number of reads.
+        for _ in 0..10_000 / segments {
+            assert!(user.command("consume t -e").stdout(Stdio::null()).status().unwrap().success());
+        }
         let ProcessStats { rss_kib, .. } = ProcessStats::of(broker.pid());
-        println!("{segments} remote segments, all read once: {rss_kib} KiB resident");
+        println!(
+            "{segments} remote segments, after 10,000 reads of a segment: {rss_kib} KiB resident"
+        );
         rss_kib
     });
-    assert!(large < small + 6144, "{small} KiB, then {large} KiB");
+    assert!(large < small + 4096, "{small} KiB, then {large} KiB");
 }

@@ -31,6 +31,8 @@ use crate::replica::ReplicationQuota;
 
 /// As that of the pool for heavy requests.
 const NICE: i32 = 5;
+/// Threads for the files of a folder that is the bucket. The allocator keeps memory for each.
+const BLOCKING_THREADS: usize = 4;
 /// Segments that are uploaded at once.
 const UPLOADS: usize = 4;
 /// Partitions that change or read their manifests at once.
@@ -105,6 +107,7 @@ impl Tiering {
         let threads = std::thread::available_parallelism().map_or(1, usize::from).min(4);
         let runtime = Builder::new_multi_thread()
             .worker_threads(threads)
+            .max_blocking_threads(BLOCKING_THREADS)
             .thread_name("remote")
             // Threads inherit the value, so it is set and not added.
             .on_thread_start(|| {
