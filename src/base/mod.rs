@@ -1,4 +1,4 @@
-//! What every other module uses: typed numbers and names, Kafka's error codes, a bounded
+//! The basics of all other modules: typed numbers and names, Kafka's error codes, a bounded
 //! reader for bytes from outside, cheap counters, parallel work, and text for log lines. Pure: no
 //! I/O, no clock, and no allocation sized by a length field.
 

@@ -1,4 +1,4 @@
-//! What an id stands for: the text of a schema, its references and its annotations.
+//! The content behind an id: the text of a schema, its references and its annotations.
 
 use md5::Md5;
 use serde::{Deserialize, Deserializer, Serialize};

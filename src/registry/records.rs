@@ -117,7 +117,7 @@ impl Change {
         })
     }
 
-    /// What remains of a record that [`Change::parse`] refuses: its id must not be given again.
+    /// The remains of a record that [`Change::parse`] refuses: its id must not be given again.
     pub fn salvage(value: Option<&[u8]>) -> Option<Change> {
         serde_json::from_slice(value?).ok().map(|Id { id }| Change::HighestId(id))
     }

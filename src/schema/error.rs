@@ -1,4 +1,4 @@
-//! What can be wrong with a schema, with a record, and between two schemas.
+//! The faults of a schema, of a record, and between two schemas.
 
 use std::fmt;
 

@@ -67,7 +67,7 @@ pub struct LogBatch {
     pub is_visible: bool,
 }
 
-/// What a member asks for.
+/// A member's request.
 #[derive(Clone, Debug)]
 pub struct Demand {
     pub member: ByteString,

@@ -43,17 +43,17 @@ impl Default for ShareConfig {
     }
 }
 
-/// What has become of a record.
+/// The outcome of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Acknowledgement {
-    /// It is done.
+    /// The record is processed.
     Accept = 1,
-    /// It shall be delivered again, unless it has reached the group's limit.
+    /// The record is delivered again, unless it has reached the group's limit.
     Release = 2,
-    /// It cannot be processed, and goes to the group's dead-letter topic if there is one.
+    /// The record cannot be processed, and goes to the group's dead-letter topic if there is one.
     Reject = 3,
-    /// It needs more time: its lock begins again.
+    /// The record needs more time: its lock begins again.
     Renew = 4,
 }
 

@@ -50,7 +50,7 @@ impl TrashFolder {
 }
 
 impl LogDir {
-    /// What the checkpoints know of a log that is not open.
+    /// The checkpointed state of a log that is not open.
     pub fn checkpointed_offsets(&self, partition: &TopicPartition) -> LogOffsets {
         let (point, start) = self.checkpoints.of(partition);
         let (recovery_point, cleaned) = (point.unwrap_or_default(), self.cleaner_offset(partition));

@@ -1,4 +1,4 @@
-//! What all handlers share: parameters, rights, and finding the version that a path names.
+//! The shared parts of all handlers: parameters, rights, and finding the version that a path names.
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ use crate::registry::{Mode, State};
 
 const MAX_SUBJECT_BYTES: usize = 1000;
 
-/// What an ACL for the registry names. Kafka's ACLs know no subjects, so topics stand for them.
+/// The resource of an ACL for the registry. Kafka's ACLs know no subjects, so topics stand for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource<'a> {
     Cluster,

@@ -51,7 +51,7 @@ struct Text {
     groups: HashSet<String>,
 }
 
-/// What fields and extensions have in common.
+/// The shared parts of fields and extensions.
 struct Declaration<'a> {
     proto: &'a FieldDescriptorProto,
     label: &'static str,

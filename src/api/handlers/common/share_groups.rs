@@ -1,4 +1,4 @@
-//! What the APIs of the coordinator of share groups have in common.
+//! The shared parts of the share coordinator's APIs.
 
 use std::sync::Arc;
 

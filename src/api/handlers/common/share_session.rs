@@ -1,4 +1,4 @@
-//! What ShareFetch and ShareAcknowledge have in common: the session, and acknowledgements.
+//! The shared parts of ShareFetch and ShareAcknowledge: the session, and acknowledgements.
 
 use std::pin::Pin;
 use std::sync::Arc;
