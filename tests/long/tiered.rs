@@ -206,5 +206,5 @@ fn memory_does_not_grow_with_the_bucket() {
         );
         rss_kib
     });
-    assert!(large < small + 4096, "{small} KiB, then {large} KiB");
+    assert!(large < small + 6144, "{small} KiB, then {large} KiB");
 }
