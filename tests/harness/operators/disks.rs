@@ -166,8 +166,13 @@ pub fn restore_and_start_first(site: &mut Site) {
     site.up(intact);
     site.until_listening(intact);
     BROKERS.into_iter().for_each(|node| site.until_listening(node));
-    let deleted = site.klog("topics delete late --yes");
-    assert!(deleted.ok, "committed metadata are lost: {}", deleted.stderr);
+    // A broker may hear of the topic only from the next active controller.
+    until("the committed topic is there", || site.klog("topics describe late").ok.then_some(()));
+    until("the topic is deleted", || {
+        let deleted = site.klog("topics delete late --yes --if-exists");
+        print!("{}", deleted.stderr);
+        deleted.ok.then_some(())
+    });
 }
 
 pub fn swap(site: &mut Site) {
