@@ -54,6 +54,18 @@ fn keys_sort_filter_open_and_tail() {
 }
 
 #[test]
+fn key_counts_that_comes_with_a_new_size() {
+    let (server, _data) = fresh();
+    let mut screen = Screen::start(&User::at(&server.address).command(TOP), 80, 24);
+    screen.until_line(&["TOPIC"]);
+    for (key, heading) in [("3", "NODE"), ("1", "TOPIC")].repeat(100) {
+        [90, 80].into_iter().for_each(|columns| screen.resize(columns, 24));
+        screen.press(key);
+        screen.until_line(&[heading]);
+    }
+}
+
+#[test]
 fn names_of_groups_and_clients_stay_text() {
     let (server, _data) = fresh();
     server.produce("t", "a\nb\n");

@@ -4,10 +4,10 @@ use std::mem::ManuallyDrop;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use klog::base::with_causes;
 use klog::client::Client;
 use ratatui::DefaultTerminal;
-use ratatui::crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use tokio::sync::mpsc::{self, Receiver, Sender};
 use tokio::time::MissedTickBehavior;
 use tokio_util::task::AbortOnDropHandle;

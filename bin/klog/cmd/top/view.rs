@@ -1,6 +1,6 @@
 //! The open page with its selection, order and filter. Pure: keys and news in, a sheet out.
 
-use ratatui::crossterm::event::KeyCode;
+use crossterm::event::KeyCode;
 
 use super::List;
 use super::details::{self, News, Owners, RecordRow};
