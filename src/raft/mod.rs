@@ -234,6 +234,8 @@ pub struct Raft {
     election: ElectionState,
     /// Listeners of `election.leader`.
     leader_endpoints: Arc<Endpoints>,
+    /// The newest epoch whose leader has answered a fetch at its `leader_endpoints`.
+    reached_leader_in: Option<LeaderEpoch>,
     role: Role,
     log: LogSummary,
     voters: VoterHistory,
@@ -273,6 +275,7 @@ impl Raft {
             now,
             election: saved,
             leader_endpoints: Arc::default(),
+            reached_leader_in: None,
             role: Role::Unattached { election_at: now },
             high_watermark: log.start(),
             committed_before: committed.min(log.end()),

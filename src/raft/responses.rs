@@ -35,6 +35,10 @@ impl Raft {
         if epoch < self.election.epoch || error == ErrorCode::UnknownLeaderEpoch {
             return self.avoid_for_long(address);
         }
+        let is_from_leader = error == ErrorCode::None && matches!(body, Body::Fetch { .. });
+        if is_from_leader && self.leader_address().as_ref() == Some(&address) {
+            self.reached_leader_in = Some(epoch);
+        }
         let is_redirect =
             matches!(error, ErrorCode::FencedLeaderEpoch | ErrorCode::NotLeaderOrFollower);
         let is_consistent = self.learn(epoch, leader, &endpoints).is_ok();

@@ -220,6 +220,9 @@ impl Raft {
             self.become_unattached(epoch, Some(leader));
         } else if is_news || epoch == known.epoch && is_reachable && !self.can_reach_leader() {
             self.become_follower(epoch, leader, endpoints);
+        } else if epoch == known.epoch && is_reachable && self.reached_leader_in != Some(epoch) {
+            // The leader may have moved: its new address is in a record that this node has to fetch.
+            self.leader_endpoints = endpoints;
         } else if epoch == known.epoch && endpoints.len() > self.leader_endpoints.len() {
             self.leader_endpoints = endpoints;
         }

@@ -36,7 +36,6 @@ impl Member {
         }
         self.decisions = Some(decisions);
         self.active_epoch.send_replace(Some(epoch.get()));
-        self.published.set_leader(self.raft.status().leader, &self.raft);
         Ok((!appended.is_empty()).then_some(Input::Appended(appended)))
     }
 

@@ -31,6 +31,7 @@ impl Member {
             }
         }
         self.published.set_quorum(&self.raft);
+        self.publish_leader();
         if self.decisions.is_some() || self.first_goal.is_some_and(|goal| goal <= self.applied) {
             self.published.is_current.store(true, Ordering::Release);
         }
@@ -178,8 +179,11 @@ impl Member {
                 tracing::debug!(role, %epoch, leader, "the role among the controllers has changed")
             }
         }
-        // A new leader decides only after its first record is committed.
-        let known = leader.filter(|_| self.raft.leader().is_none());
-        self.published.set_leader(known, &self.raft);
+    }
+
+    /// A new leader decides only after its first record is committed.
+    fn publish_leader(&self) {
+        let is_ready = self.raft.leader().is_none() || self.decisions.is_some();
+        self.published.set_leader(self.raft.status().leader.filter(|_| is_ready), &self.raft);
     }
 }

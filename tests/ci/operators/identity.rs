@@ -226,3 +226,25 @@ fn new_controller_keeps_a_broker_that_it_cannot_reach() {
     nodes.until_listening(4);
     assert!(!nodes.log(1).contains("process has ended"));
 }
+
+/// The new address is in the metadata log, which only the leader serves.
+#[test]
+fn node_finds_a_leader_that_has_moved() {
+    let mut nodes = Nodes::three_peers();
+    [3, 1].into_iter().for_each(|node| nodes.stop(node));
+    nodes.renumber(1);
+    nodes.start_peer(1);
+    let file = |nodes: &Nodes, node| nodes.dir(node).join("__cluster_metadata-0/quorum-state");
+    let election = until("node 1 leads", || {
+        nodes.until_listening(1);
+        nodes.stop(2);
+        nodes.start_peer(2);
+        nodes.until_listening(2);
+        fs::read_to_string(file(&nodes, 2)).ok().filter(|it| it.contains(r#""leaderId":1,"#))
+    });
+    // As if node 3 had heard of the leader, and had died before its first fetch.
+    fs::write(file(&nodes, 3), election).unwrap();
+    nodes.start_peer(3);
+    nodes.until_listening(3);
+    nodes.assert_healed(&[1, 2, 3]);
+}
