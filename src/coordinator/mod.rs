@@ -1,6 +1,7 @@
 //! Coordinates groups and transactions. Each coordinator keeps its state in a compacted topic, and
-//! serves the ids of the partitions that this broker leads. [`led_partitions`] loads and drops that
-//! state, [`leadership`] appends to it, and the state machines of `group` and `txn` decide.
+//! serves the ids of the partitions that this broker leads. [`loader`] loads that state,
+//! [`led_partitions`] holds it, [`leadership`] appends to it, and the state machines of `group` and
+//! `txn` decide. On a single node, [`migration`] first moves ids that are in the wrong partition.
 
 mod groups;
 mod id_partitioner;
