@@ -130,6 +130,10 @@ impl Partition {
         self.leads.load(Ordering::Acquire)
     }
 
+    pub fn has_handed_over(&self) -> bool {
+        self.handed_over_ms.load(Ordering::Relaxed) != i64::MIN
+    }
+
     /// Whether the controller's first decision was applied.
     pub fn has_role(&self) -> bool {
         self.has_role.load(Ordering::Acquire)

@@ -190,7 +190,10 @@ impl Partitions {
                 old.partition_epoch == record.partition_epoch && self.is_replica(old)
             });
             if !is_known || !partition.has_role() {
-                self.report_dir(partition, record);
+                // A replica that has given up its leadership on a full disk has all its records.
+                if !self.stays_lost(record) || partition.has_handed_over() {
+                    self.report_dir(partition, record);
+                }
                 changed.push((partition.clone(), Assignment::from(record)));
             }
         }

@@ -71,11 +71,19 @@ impl Partitions {
 
     /// Whether another replica leads, and this one cannot be elected.
     pub(super) fn is_expendable(&self, record: &PartitionRecord) -> bool {
-        let own = &self.replication.broker;
-        let eligible = record.eligible_leader_replicas.iter().flatten();
-        record.leader >= 0
-            && record.leader != *own
-            && record.isr.iter().chain(eligible).all(|id| id != own)
+        let own = self.replication.broker;
+        let may_lead = self.is_eligible(record) && !self.stays_lost(record);
+        record.leader >= 0 && record.leader != own && !record.isr.contains(&own) && !may_lead
+    }
+
+    /// Kafka's controller still lists a lost replica as eligible, and only the lost directory keeps it
+    /// from an election. So the replica names no other directory until it is in sync.
+    pub(super) fn stays_lost(&self, record: &PartitionRecord) -> bool {
+        self.is_eligible(record) && self.own_dir(record) == Some(LOST)
+    }
+
+    fn is_eligible(&self, record: &PartitionRecord) -> bool {
+        record.eligible_leader_replicas.iter().flatten().any(|id| *id == self.replication.broker)
     }
 
     /// Moves a damaged log away, if the replica begins anew.

@@ -175,12 +175,16 @@ pub fn fill_disk(site: &mut Site) {
     site.heal();
     create(site, &[node, other, third], "");
     site.write(10);
-    assert!(fs::write(dir.join("other"), vec![1; 96 << 20]).is_err(), "the disk is full");
-    site.write(3000);
-    assert_ne!(Some(site.leader()), site.id(node));
+    // The first time, the node may find room in its trash.
+    let has_handed_over = (0..2).any(|_| {
+        assert!(fs::write(dir.join("other"), vec![1; 96 << 20]).is_err(), "the disk is full");
+        site.write(3000);
+        Some(site.leader()) != site.id(node)
+    });
+    assert!(has_handed_over, "node {node} still leads");
     fs::remove_file(dir.join("other")).unwrap();
     site.heal();
-    assert_records(site, 3010);
+    assert_records(site, site.written);
     delete(site);
     site.stop(node);
     let copy = site.back_up(node);

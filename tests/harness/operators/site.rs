@@ -19,7 +19,7 @@ pub const BROKERS: [usize; 3] = [1, 2, 3];
 /// Nodes that are no part of the cluster at first.
 pub const SPARE: [usize; 2] = [7, 8];
 /// The node that runs Apache Kafka in a mixed cluster.
-const KAFKA: usize = 3;
+pub const KAFKA: usize = 3;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
@@ -114,9 +114,15 @@ impl Site {
 
     /// Writes the files of a mixed cluster, and formats its directories.
     fn format(&self) {
+        let features = match self.program.as_os_str() == checkout::binary() {
+            true => "",
+            // The released klog has neither.
+            false => " --feature share.version=0 --feature streams.version=0",
+        };
         for node in BROKERS {
             let file = self.write_kafka_file(node);
-            let words = format!("format --cluster-id a2xvZy1pbnRlcm9wLXRlc3 --config {file}");
+            let words =
+                format!("format --cluster-id a2xvZy1pbnRlcm9wLXRlc3 --config {file}{features}");
             kafka_tool("kafka.tools.StorageTool", &Vec::from_iter(words.split(' ')), b"").ok();
         }
     }

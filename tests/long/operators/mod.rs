@@ -8,12 +8,13 @@
 mod controls;
 mod upgrade;
 
+use std::fs;
 use std::process::Command;
 use std::sync::Mutex;
 use std::thread;
 use std::time::Instant;
 
-use harness::operators::site::{Kind, Site};
+use harness::operators::site::{KAFKA, Kind, Site};
 use harness::operators::{ACTIONS, ALL, Action};
 use harness::seed;
 use rand::RngExt;
@@ -37,6 +38,22 @@ fn random_sequences_of_actions_end_healed() {
     // Apache Kafka needs most of a core, so one sequence in twenty has it.
     let kind = |number: usize| if number % 20 == 19 { Kind::Mixed } else { ALL[number % 5] };
     run_all((0..SEQUENCES).map(|number| (kind(number), "random")).collect());
+}
+
+/// Apache Kafka's controller keeps the replica among the eligible ones.
+#[test]
+fn damaged_replica_heals_under_a_controller_of_kafka() {
+    let mut site = Site::new(Kind::Mixed, seed::chance().random());
+    let file = site.dir(KAFKA).join("__cluster_metadata-0/quorum-state");
+    let leads =
+        |node| fs::read_to_string(&file).unwrap().contains(&format!(r#""leaderId":{node},"#));
+    while let Some(node) = site.members().into_iter().find(|it| site.is_klog(*it) && leads(*it)) {
+        site.stop(node);
+        site.up(node);
+        site.heal();
+    }
+    assert!(leads(KAFKA));
+    site.take(Action::named("first segment removed"));
 }
 
 fn run_case(case: &str) {
