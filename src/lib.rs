@@ -79,70 +79,67 @@
 //! of the broker. They are public for klog's own command line, tests and benchmarks, are not
 //! documented here, and may change in any version.
 
-pub mod client;
-pub mod testing;
-
-mod api;
-mod cluster;
-mod controller;
-mod coordinator;
-mod partition;
-mod server;
+#[doc(inline)]
+pub use klog_client as client;
+#[doc(inline)]
+pub use klog_testing as testing;
 
 #[doc(hidden)]
-pub mod auth;
+pub use klog_api::for_every_request;
 #[doc(hidden)]
-pub mod base;
+pub use klog_auth as auth;
 #[doc(hidden)]
-pub mod broker;
+pub use klog_base as base;
 #[doc(hidden)]
-pub mod config;
+pub use klog_broker as broker;
 #[doc(hidden)]
-pub mod forensics;
+pub use klog_config as config;
 #[doc(hidden)]
-pub mod group;
+pub use klog_forensics as forensics;
 #[doc(hidden)]
-pub mod http;
+pub use klog_group as group;
 #[doc(hidden)]
-pub mod log;
+pub use klog_http as http;
 #[doc(hidden)]
-pub mod meta;
+pub use klog_log as log;
 #[doc(hidden)]
-pub mod net;
+pub use klog_meta as meta;
 #[doc(hidden)]
-pub mod os;
+pub use klog_net as net;
 #[doc(hidden)]
-pub mod perf;
+pub use klog_os as os;
 #[doc(hidden)]
-pub mod quorum;
+pub use klog_perf as perf;
 #[doc(hidden)]
-pub mod quota;
+pub use klog_quorum as quorum;
 #[doc(hidden)]
-pub mod raft;
+pub use klog_quota as quota;
 #[doc(hidden)]
-pub mod record;
+pub use klog_raft as raft;
+#[doc(hidden)]
+pub use klog_record as record;
 #[cfg(feature = "schemas")]
 #[doc(hidden)]
-pub mod registry;
+pub use klog_registry as registry;
 #[doc(hidden)]
-pub mod remote;
+pub use klog_remote as remote;
 #[doc(hidden)]
-pub mod replica;
+pub use klog_replica as replica;
 #[cfg(feature = "schemas")]
 #[doc(hidden)]
-pub mod schema;
+pub use klog_schema as schema;
 #[doc(hidden)]
-pub mod share;
+pub use klog_share as share;
 #[doc(hidden)]
-pub mod simulation;
+pub use klog_simulation as simulation;
 #[doc(hidden)]
-pub mod telemetry;
+pub use klog_telemetry as telemetry;
 #[doc(hidden)]
-pub mod txn;
+pub use klog_txn as txn;
 #[doc(hidden)]
-pub mod wire;
+pub use klog_wire as wire;
 #[doc(hidden)]
-pub mod zookeeper;
+pub use klog_zookeeper as zookeeper;
 
 /// Runs the examples of these pages as tests.
 #[cfg(doctest)]

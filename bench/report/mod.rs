@@ -156,7 +156,7 @@ fn machine(dir: &Path) -> Vec<(&'static str, String)> {
         ("memory", gib),
         ("kernel", Some(format!("Linux {}", read("/proc/sys/kernel/osrelease").trim()))),
         ("file system", dir.to_str().and_then(|dir| output("stat", &["-fc", "%T", dir]))),
-        ("build", Some(if cfg!(debug_assertions) { "debug" } else { "release" }.into())),
+        ("build", Some(if crate::checkout::is_full_build() { "full" } else { "everyday" }.into())),
         ("Java", output("java", &["--version"]).and_then(|text| Some(text.lines().next()?.into()))),
     ];
     known.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()

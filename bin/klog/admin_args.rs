@@ -1,16 +1,17 @@
 //! The common part of the administrative commands: options, connection, confirmation.
 
 use std::io::IsTerminal as _;
+use std::pin::Pin;
 
 use anyhow::Context as _;
-use klog::client::{Admin, Client, Role};
+use klog_client::{Admin, Client, Role};
 
 use crate::client_args::ClientArgs;
 use crate::connect::{self, Properties};
 use crate::exit::{Ended, advise, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::ListFormat;
-use crate::record::printable_message;
+use klog_base::{printable_message};
 use crate::signals::Signals;
 
 /// Options of every subcommand.
@@ -48,8 +49,12 @@ pub struct Destroy {
 /// # Errors
 /// The error of the command, or the signal.
 pub fn run(log: &LogArgs, work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    run_boxed(log, Box::pin(work))
+}
+
+fn run_boxed(log: &LogArgs, work: Pin<Box<dyn Future<Output = anyhow::Result<()>> + '_>>) -> anyhow::Result<()> {
     logging::start(log);
-    klog::client::runtime()?.block_on(async {
+    klog_client::runtime()?.block_on(async {
         let mut signals = Signals::install_for_command()?;
         tokio::select! {
             done = work => done,

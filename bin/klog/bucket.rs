@@ -1,8 +1,8 @@
 //! Opens the bucket of tiered storage for a command.
 
-use klog::config::{BucketUrl, RemoteConfig};
-use klog::remote::RemoteFolder;
-use klog::remote::catalog::Catalog;
+use klog_config::{BucketUrl, RemoteConfig};
+use klog_remote::RemoteFolder;
+use klog_remote::catalog::Catalog;
 
 use crate::exit::{advise, usage};
 use crate::values;

@@ -26,7 +26,7 @@ use crate::{complete, other_tools};
 #[command(
     name = "klog",
     bin_name = "klog",
-    version,
+    version = env!("KLOG_VERSION"),
     propagate_version = false,
     disable_help_subcommand = true,
     max_term_width = 100,

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use klog::base::TopicName;
-use klog::client::{Admin, ClientError, Isolation, ListedOffset, OffsetSpec, TopicDescription};
+use klog_base::TopicName;
+use klog_client::{Admin, ClientError, Isolation, ListedOffset, OffsetSpec, TopicDescription};
 
 use crate::connect::explain;
 

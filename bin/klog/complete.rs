@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use clap::{Arg, Command, CommandFactory as _, Parser};
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, complete};
-use klog::client::{Admin, ClientError};
-use klog::config::TOPIC_KEYS;
+use klog_client::{Admin, ClientError};
+use klog_config::TOPIC_KEYS;
 
 use crate::admin_args::client;
 use crate::cli::Cli;
@@ -159,7 +159,7 @@ fn names<F: Future<Output = Result<Vec<String>, ClientError>>>(
     if typed.to_string_lossy().starts_with('-') {
         return Vec::new();
     }
-    let (Some(args), Ok(runtime)) = (connection(words), klog::client::runtime()) else {
+    let (Some(args), Ok(runtime)) = (connection(words), klog_client::runtime()) else {
         return Vec::new();
     };
     let answer = runtime.block_on(async {

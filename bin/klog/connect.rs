@@ -5,12 +5,12 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::base::{ErrorCode, decode_properties};
-use klog::client::{
+use klog_base::{ErrorCode, decode_properties};
+use klog_client::{
     Client, ClientConfig, ClientError, ConnectionError, ConsumeError, ProduceError, PropertyError,
     Role, TransactionError, parse_properties, shared_properties,
 };
-use klog::registry::client::{Settings, is_property, is_supported, tls_property};
+use klog_registry::client::{Settings, is_property, is_supported, tls_property};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 use std::io::IsTerminal as _;
 
 use clap::{ArgAction, Args, ValueEnum};
-use klog::base::shortened;
-use klog::broker::{Loggers, ROOT_LOGGER};
+use klog_base::shortened;
+use klog_broker::{Loggers, ROOT_LOGGER};
 use tracing::Subscriber;
 use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
@@ -19,7 +19,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{fmt, reload};
 
 use crate::output::{self, LogWriter};
-use crate::record::printable;
+use klog_base::{printable};
 
 /// Options of all commands.
 #[derive(Args, Debug, Clone)]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use klog::client::{Compression, ProducerConfig};
+use klog_client::{Compression, ProducerConfig};
 
 use crate::connect::Properties;
 use crate::values;

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::{Admin, BrokerInfo, Client, ClientConfig};
+use klog_base::TopicName;
+use klog_client::{Admin, BrokerInfo, Client, ClientConfig};
 use tokio::net::TcpStream;
 
 /// Time limit for a connection.

@@ -1,6 +1,6 @@
 //! Hints for listeners that speak another protocol or refuse the client.
 
-use klog::client::{ConnectionError, SaslMechanism, SecurityError};
+use klog_client::{ConnectionError, SaslMechanism, SecurityError};
 
 /// The property to change after a failed connection.
 pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {

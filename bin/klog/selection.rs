@@ -1,6 +1,6 @@
 //! Selects partitions: `--topic T[:P,…]`.
 
-use klog::base::TopicName;
+use klog_base::TopicName;
 
 use crate::cluster::Partition;
 use crate::values;

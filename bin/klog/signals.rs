@@ -135,7 +135,7 @@ impl Signals {
 pub fn interruptible(
     work: impl FnOnce() -> anyhow::Result<()> + Send + 'static,
 ) -> anyhow::Result<()> {
-    let runtime = klog::client::runtime()?;
+    let runtime = klog_client::runtime()?;
     let ended = runtime.block_on(async {
         let mut signals = Signals::install_for_command()?;
         let mut work = tokio::task::spawn_blocking(work);

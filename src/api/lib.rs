@@ -1,18 +1,12 @@
-//! Answers requests. [`table`] has one row for each API, `dispatch` applies the row's limits,
-//! forwarding and rights, and `handlers` do the work. Handlers hold no lock over an `.await`, and
+//! The APIs that a node serves. [`APIS`] has one row for each, and `handlers` do the work, except
+//! for Produce and Fetch, which are in `klog-node`. Handlers hold no lock over an `.await`, and
 //! acknowledge no record that the node could lose.
 
 mod authorization;
-mod dispatch;
+mod columns;
 pub mod handlers;
-mod node;
-mod quirks;
-mod served;
 mod table;
 
-#[cfg(feature = "schemas")]
-pub use self::authorization::Access;
-pub use self::authorization::{Authorizer, Right};
-pub use self::node::Node;
-pub use self::served::{Listeners, Served};
 pub use self::table::APIS;
+#[doc(hidden)]
+pub use klog_wire as wire;

@@ -1,15 +1,13 @@
 //! One row for each API: its message, versions, listeners and rights. ApiVersions answers from this
-//! table, so klog never advertises an API that it does not handle. `served.rs` explains the columns.
+//! table, so klog never advertises an API that it does not handle. `columns.rs` explains the columns.
 //! `tests/ci` asks klog and Apache Kafka with each of these rights alone.
 
-use super::served::apis;
+use super::columns::apis;
 
 apis! { $
     // librdkafka up to 2.11 does not compress for a broker that does not advertise v0.
-    produce::ProduceRequest, 3..=13 from 0, Brokers,
-        (guarded PRODUCE = Write Topic, PRODUCE_IN_TRANSACTION = Write TransactionalId);
-    fetch::FetchRequest, 4..=18, Both,
-        (guarded FETCH = Read Topic, REPLICATE = ClusterAction Cluster);
+    produce::ProduceRequest, 3..=13 from 0, Brokers, (in klog_node);
+    fetch::FetchRequest, 4..=18, Both, (in klog_node);
     list_offsets::ListOffsetsRequest, 1..=11, Brokers, (guarded LIST_OFFSETS = Describe Topic);
     // To create a topic, one of the last two is enough.
     metadata::MetadataRequest, 0..=13, Brokers,
@@ -187,4 +185,4 @@ apis! { $
     unregister_controller::UnregisterControllerRequest, 0..=0, Forwarded, (needs Alter Cluster);
 }
 
-const _: () = assert!((APIS[APIS.len() - 1].api.key as usize) < crate::server::request_stats::KEYS);
+const _: () = assert!((APIS[APIS.len() - 1].api.key as usize) < klog_server::request_stats::KEYS);

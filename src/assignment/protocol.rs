@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::{BufMut, Bytes, BytesMut};
 use bytestring::ByteString;
 
-use crate::base::{Cursor, CursorError};
+use klog_base::{Cursor, CursorError};
 
 pub const CONSUMER: &str = "consumer";
 
@@ -165,7 +165,7 @@ impl Assignment {
 
 /// Reads partitions by topic. Subscriptions, assignments and the data of sticky assignors have them
 /// in this form.
-pub(crate) fn read_partitions(input: &mut Cursor) -> Result<PartitionsByName, ProtocolError> {
+pub fn read_partitions(input: &mut Cursor) -> Result<PartitionsByName, ProtocolError> {
     let mut partitions = PartitionsByName::new();
     for _ in 0..count(input, 6)? {
         let name = text(input)?;
@@ -178,7 +178,7 @@ pub(crate) fn read_partitions(input: &mut Cursor) -> Result<PartitionsByName, Pr
     Ok(partitions)
 }
 
-pub(crate) fn put_partitions(out: &mut BytesMut, partitions: &PartitionsByName) {
+pub fn put_partitions(out: &mut BytesMut, partitions: &PartitionsByName) {
     let partitions = || partitions.iter().filter(|(name, _)| fits_length_field(name));
     put_count(out, partitions().count());
     for (name, numbers) in partitions() {

@@ -78,7 +78,7 @@ impl AclFilter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auth::Principal;
+    use crate::Principal;
 
     #[test]
     fn filter_selects_by_pattern_as_kafka_does() {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use proptest::prelude::*;
 
 use super::*;
-use crate::auth::{Acl, Operation, PatternType, Permission, Principal, ResourceType};
+use crate::{Acl, Operation, PatternType, Permission, Principal, ResourceType};
 
 const HOSTS: [&str; 5] = ["*", "10.0.0.1", "::1", "0:0:0:0:0:0:0:1", "not an address"];
 const CLIENTS: [&str; 3] = ["10.0.0.1", "::1", "::ffff:10.0.0.1"];

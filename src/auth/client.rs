@@ -3,7 +3,7 @@
 use super::SaslMechanism;
 use super::oauthbearer;
 use super::scram::{Hash, ScramClient};
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The credentials of a client.
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use super::scram::Hash;
 use super::scram_credential::{
     DEFAULT_ITERATIONS, SALT_BYTES, ScramCredential, scram_salt, scram_salted_password,
 };
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The HMAC of a token. `secret` is the same on all nodes.
 pub fn token_hmac(secret: &Secret, id: &str) -> Vec<u8> {

@@ -2,7 +2,7 @@
 //!
 //! Java creates an object of the class. klog knows a fixed list of names and runs nothing.
 
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The classes of Kafka's mechanisms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

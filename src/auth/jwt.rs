@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::issuer_keys::{Algorithm, IssuerKeys};
-use crate::base::Millis;
+use klog_base::Millis;
 
 /// Issuers keep tokens short enough for the header of an HTTP request.
 const MAX_BYTES: usize = 64 << 10;

@@ -5,8 +5,8 @@ use serde_json::json;
 use sha2::Sha256;
 
 use super::*;
-use crate::auth::IssuerKeysFault;
-use crate::auth::rsa_signatures::{MODULUS, SIGNATURES};
+use crate::IssuerKeysFault;
+use crate::rsa_signatures::{MODULUS, SIGNATURES};
 
 const NOW: Millis = Millis(1_800_000_000_000);
 const NOW_S: i64 = NOW.0 / 1000;

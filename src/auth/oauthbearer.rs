@@ -100,7 +100,7 @@ mod tests {
 
     use super::super::{SaslClient, SaslServer, ScramCredential, TokenOwner};
     use super::*;
-    use crate::base::Secret;
+    use klog_base::Secret;
 
     /// Accepts the token `good` of alice.
     struct Issuer;

@@ -3,7 +3,7 @@ use std::fmt;
 use bytes::{BufMut, Bytes, BytesMut};
 use bytestring::ByteString;
 
-use crate::base::{Cursor, CursorError, put_uvarint};
+use klog_base::{Cursor, CursorError, put_uvarint};
 
 /// The identity of a client, written as `User:alice`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

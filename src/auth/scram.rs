@@ -8,7 +8,7 @@ use subtle::ConstantTimeEq;
 
 use super::SaslMechanism;
 use super::client::{SaslCredentials, SaslError};
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// Kafka stores passwords with at least this many iterations, and its clients accept no fewer.
 const MIN_ITERATIONS: u32 = 4096;

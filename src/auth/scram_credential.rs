@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::SaslMechanism;
 use super::scram::Hash;
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The iterations of a new password, as in Kafka's tools.
 pub const DEFAULT_ITERATIONS: i32 = 4096;

@@ -3,7 +3,7 @@ use super::super::{
     scram_salted_password,
 };
 use super::*;
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// A user with the same password for every mechanism.
 struct One(&'static str, &'static str);

@@ -1,5 +1,5 @@
 use super::*;
-use crate::auth::SaslMechanism;
+use crate::SaslMechanism;
 
 fn credentials(username: &str, is_token: bool) -> SaslCredentials {
     SaslCredentials {

@@ -11,7 +11,7 @@ use super::scram::Hash;
 use super::scram_credential::ScramCredential;
 use super::scram_server::ScramServer;
 use super::{Principal, SaslMechanism};
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The accounts that may log in.
 pub trait Accounts {

@@ -8,6 +8,7 @@ mod error_code;
 mod ids;
 mod messages;
 mod parallel;
+mod printable;
 mod properties;
 mod protection;
 mod secret;
@@ -24,8 +25,9 @@ pub use ids::{
     BrokerId, LeaderEpoch, Millis, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId,
     TopicPartition,
 };
-pub use messages::{host_port, millis, quoted, repair_command, shortened, with_causes};
+pub use messages::{count, host_port, millis, quoted, repair_command, shortened, size, with_causes};
 pub use parallel::{in_parallel, threads_each};
+pub use printable::{printable, printable_message};
 pub use properties::{Property, parse_properties};
 pub use protection::Protection;
 pub use secret::Secret;

@@ -51,6 +51,31 @@ pub fn millis(ms: impl Into<i64>) -> std::time::Duration {
     std::time::Duration::from_millis(ms.into().max(0).unsigned_abs())
 }
 
+/// A size in binary units: `512 B`, `1.5 MiB`.
+pub fn size(bytes: u64) -> String {
+    const UNITS: [&str; 6] = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+    if bytes < 1024 {
+        return format!("{bytes} B");
+    }
+    let mut value = bytes as f64;
+    let mut unit = "";
+    for name in UNITS {
+        // 1023.95 would be rounded to 1024.0.
+        if value < 1023.95 && !unit.is_empty() {
+            break;
+        }
+        value /= 1024.0;
+        unit = name;
+    }
+    format!("{value:.1} {unit}")
+}
+
+/// A number with its noun: `1 file`, `2 files`.
+pub fn count<N: std::fmt::Display + PartialEq + From<u8>>(number: N, thing: &str) -> String {
+    let s = if number == N::from(1) { "" } else { "s" };
+    format!("{number} {thing}{s}")
+}
+
 #[cfg(test)]
 mod tests {
     use std::io;
@@ -60,6 +85,14 @@ mod tests {
     #[derive(Debug, thiserror::Error)]
     #[error("orders-0: write failed")]
     struct Failed(#[source] io::Error);
+
+    #[test]
+    fn sizes_have_one_decimal_of_the_largest_fitting_unit() {
+        let shown = [0, 1023, 1024, 1536, (1 << 20) - 1, 1 << 20, 5 << 40, u64::MAX].map(size);
+        let wanted =
+            ["0 B", "1023 B", "1.0 KiB", "1.5 KiB", "1.0 MiB", "1.0 MiB", "5.0 TiB", "16.0 EiB"];
+        assert_eq!(shown, wanted);
+    }
 
     #[test]
     fn error_text_includes_the_causes() {

@@ -14,14 +14,14 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use super::lobby::{Called, Lobby};
 use super::quorum_membership::QuorumMembership;
 use super::waiting::Waiting;
-use crate::base::{Protection, TopicId, millis};
-use crate::config::{BrokerConfig, Listener as Address};
-use crate::log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
-use crate::log::{MetaPropertiesFile, partition_of, read_meta_properties};
-use crate::net::{Listener, is_local_host};
-use crate::os::Os;
-use crate::quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
-use crate::server::SaslListeners;
+use klog_base::{Protection, TopicId, millis};
+use klog_config::{BrokerConfig, Listener as Address};
+use klog_log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
+use klog_log::{MetaPropertiesFile, partition_of, read_meta_properties};
+use klog_net::{Listener, is_local_host};
+use klog_os::Os;
+use klog_quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
+use klog_server::SaslListeners;
 
 /// The pause between two questions to the other controllers grows by the first value, up to the second.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::api::Node;
-use crate::api::handlers::common::{tokens, trash};
-use crate::base::millis;
-use crate::os::steady_ms;
-use crate::partition::upkeep;
+use klog_node::Node;
+use klog_api::handlers::common::{tokens, trash};
+use klog_base::millis;
+use klog_os::steady_ms;
+use klog_partition::upkeep;
 
 /// Interval of retrying partitions that could not be opened on a full disk.
 const REOPEN_TICK: Duration = Duration::from_secs(1);

@@ -10,16 +10,16 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use crate::api::Node;
-use crate::base::{LeaderEpoch, TopicId, millis};
-use crate::config::{BrokerConfig, Topology};
-use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{Command, ConfigResource, Image};
-use crate::partition::Tiering;
-use crate::remote::catalog::{
+use klog_node::Node;
+use klog_base::{LeaderEpoch, TopicId, millis};
+use klog_config::{BrokerConfig, Topology};
+use klog_meta::records::topics::PartitionRecord;
+use klog_meta::{Command, ConfigResource, Image};
+use klog_partition::Tiering;
+use klog_remote::catalog::{
     ClusterDocument, GroupOffset, TopicDocument, offset_copies, store_offsets, topic_folder,
 };
-use crate::remote::{RemoteError, RemoteFolder};
+use klog_remote::{RemoteError, RemoteFolder};
 
 /// The least time between two rounds that changes of the metadata cause.
 const GATHER: Duration = Duration::from_millis(50);

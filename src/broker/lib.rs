@@ -30,10 +30,11 @@ pub use self::start_error::StartError;
 pub use self::takeover::{
     TakeoverError, adopt_id, find as find_takeover, warnings as takeover_warnings,
 };
-pub use crate::api::{APIS, Listeners, Right, Served};
-pub use crate::server::listener_tls::load as load_certificates;
-pub use crate::server::loggers::ROOT as ROOT_LOGGER;
-pub use crate::server::self_check::check as check_self;
-pub use crate::server::{
+pub use klog_api::APIS;
+pub use klog_node::{Listeners, Right, Served};
+pub use klog_server::listener_tls::load as load_certificates;
+pub use klog_server::loggers::ROOT as ROOT_LOGGER;
+pub use klog_server::self_check::check as check_self;
+pub use klog_server::{
     ListenerTlsError, Loggers, NodeLinks, SecuredListener, SelfRefusal, sasl_listeners,
 };

@@ -8,22 +8,23 @@ use bytes::{Bytes, BytesMut};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use crate::api::{Authorizer, Served};
-use crate::auth::Principal;
-use crate::base::Cursor;
-use crate::config::BrokerConfig;
-use crate::net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
-use crate::os::{Chunk, Os};
-use crate::quorum::{CONTROLLERS, Heard};
-use crate::raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};
-use crate::server::reply::frame;
-use crate::server::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslListeners, Session};
-use crate::wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
-use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;
-use crate::wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
-use crate::wire::fetch::FetchRequest;
-use crate::wire::vote::VoteRequest;
-use crate::wire::{Request, RequestHeader, UnknownTags, decode_client_id};
+use klog_api::APIS;
+use klog_node::{Authorizer, Served};
+use klog_auth::Principal;
+use klog_base::Cursor;
+use klog_config::BrokerConfig;
+use klog_net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
+use klog_os::{Chunk, Os};
+use klog_quorum::{CONTROLLERS, Heard};
+use klog_raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};
+use klog_server::reply::frame;
+use klog_server::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslListeners, Session};
+use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
+use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;
+use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
+use klog_wire::fetch::FetchRequest;
+use klog_wire::vote::VoteRequest;
+use klog_wire::{Request, RequestHeader, UnknownTags, decode_client_id};
 
 /// The requests that count here are small.
 const MAX_BYTES: usize = 64 << 10;
@@ -137,7 +138,7 @@ impl Shared {
         let mut input = Cursor::new(bytes);
         let header = RequestHeader::decode(&mut input).ok()?;
         let (key, version, id) = (header.api_key, header.api_version, header.correlation_id);
-        let served = Served::by_controllers().find(|served| served.api.key == key)?;
+        let served = Served::by_controllers(APIS).find(|served| served.api.key == key)?;
         (served.min..=served.max).contains(&version).then_some(())?;
         decode_client_id(served.api.flexible(version), &mut input).ok()?;
         let body = input.rest().clone();
@@ -198,7 +199,7 @@ fn decode<R: QuorumApi>(
 
 /// All APIs of a controller: a caller sends no request that is missing here.
 fn api_versions() -> ApiVersionsResponse {
-    let api_keys = Served::by_controllers().map(|served| ApiVersion {
+    let api_keys = Served::by_controllers(APIS).map(|served| ApiVersion {
         api_key: served.api.key,
         min_version: served.min,
         max_version: served.max,

@@ -8,16 +8,16 @@ use super::arrival::IdentityError;
 use super::quorum_membership::QuorumMembership;
 use super::start_error::StartError;
 use super::takeover;
-use crate::base::{BrokerId, TopicId, with_causes};
-use crate::config::BrokerConfig;
-use crate::log::file_names::METADATA_COMMITTED;
-use crate::log::{FileCache, LogDir, LogDirError, MetaProperties};
-use crate::os::Os;
-use crate::partition::SYNC_WHOLE_DIR_AT;
-use crate::quorum::{
+use klog_base::{BrokerId, TopicId, with_causes};
+use klog_config::BrokerConfig;
+use klog_log::file_names::METADATA_COMMITTED;
+use klog_log::{FileCache, LogDir, LogDirError, MetaProperties};
+use klog_os::Os;
+use klog_partition::SYNC_WHOLE_DIR_AT;
+use klog_quorum::{
     ControllerStore, Memory, MetadataStore, StartError as MetadataError, metadata_partition,
 };
-use crate::zookeeper::OldCluster;
+use klog_zookeeper::OldCluster;
 
 /// The opened log directories, and the metadata store.
 pub struct OpenedDirs {

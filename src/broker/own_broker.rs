@@ -1,12 +1,12 @@
 //! Registers the broker of the controller's own process, before the controller listens.
 
-use crate::cluster::Registered;
-use crate::config::BrokerConfig;
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::{
+use klog_cluster::Registered;
+use klog_config::BrokerConfig;
+use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_meta::{
     Answer, ClusterAnswer, ClusterCommand, Command, Joining, claimed_features, proven_epoch,
 };
-use crate::quorum::{ControllerStore, MetadataStore, SubmitError};
+use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 
 /// Registers the broker, and returns its broker epoch.
 ///

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::api::Node;
-use crate::base::with_causes;
-use crate::config::Topology;
-use crate::quorum::ControllerStore;
-use crate::zookeeper::{Ensemble, Projection, ProjectionError};
+use klog_node::Node;
+use klog_base::with_causes;
+use klog_config::Topology;
+use klog_quorum::ControllerStore;
+use klog_zookeeper::{Ensemble, Projection, ProjectionError};
 
 /// The pause before the next attempt after a failure.
 const PAUSE: Duration = Duration::from_secs(2);

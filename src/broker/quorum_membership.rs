@@ -2,12 +2,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use crate::base::{BrokerId, TopicId};
-use crate::config::{BrokerConfig, Listener};
-use crate::meta::records::nodes::BrokerEndpoint;
-use crate::net::{ConnectionSettings, is_local_host};
-use crate::quorum::{Arrival, QuorumSettings};
-use crate::server::{NodeLinks, controller_endpoint};
+use klog_base::{BrokerId, TopicId};
+use klog_config::{BrokerConfig, Listener};
+use klog_meta::records::nodes::BrokerEndpoint;
+use klog_net::{ConnectionSettings, is_local_host};
+use klog_quorum::{Arrival, QuorumSettings};
+use klog_server::{NodeLinks, controller_endpoint};
 
 #[derive(Clone, Debug, Default)]
 pub struct QuorumMembership {

@@ -10,14 +10,14 @@ use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::takeover;
 use super::waiting::Waiting;
-use crate::base::with_causes;
-use crate::cluster::{self, Registered, last_broker_epoch, new_incarnation, observe};
-use crate::config::{BrokerConfig, ClusterConfig, Topology};
-use crate::log::LogDir;
-use crate::os::Os;
-use crate::partition::HighWatermarks;
-use crate::quorum::{ControllerStore, MetadataStore};
-use crate::server::{NodeLinks, SaslListeners, endpoints};
+use klog_base::with_causes;
+use klog_cluster::{self as cluster, Registered, last_broker_epoch, new_incarnation, observe};
+use klog_config::{BrokerConfig, ClusterConfig, Topology};
+use klog_log::LogDir;
+use klog_os::Os;
+use klog_partition::HighWatermarks;
+use klog_quorum::{ControllerStore, MetadataStore};
+use klog_server::{NodeLinks, SaslListeners, endpoints};
 
 /// The broker epoch before the registration.
 pub const UNREGISTERED: i64 = -1;

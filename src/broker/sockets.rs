@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use super::roles::blocking;
 use super::start_error::StartError;
-use crate::config::{BrokerConfig, Listener as Address, Topology};
-use crate::net::{BindError, ConnectionLimits, Listener};
-use crate::os::Os;
-use crate::server::{SecuredListener, listener_tls};
+use klog_config::{BrokerConfig, Listener as Address, Topology};
+use klog_net::{BindError, ConnectionLimits, Listener};
+use klog_os::Os;
+use klog_server::{SecuredListener, listener_tls};
 
 pub struct Sockets {
     pub clients: Vec<Arc<Listener>>,
@@ -28,7 +28,7 @@ impl Sockets {
             let tls = |at: &Address| secured.iter().find(|it| it.name == at.name).map(|it| &it.tls);
             addresses
                 .iter()
-                .map(|at| Listener::bind(at, tls(at), config.backlog, &limits))
+                .map(|at| Listener::bind(&at.name, &at.host, at.port, tls(at), config.backlog, &limits))
                 .collect()
         };
         let (clients, controllers) = (bind(&config.listeners)?, bind(&config.controller_sockets)?);

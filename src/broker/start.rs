@@ -15,17 +15,17 @@ use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
 use super::{background, catalog, stored_configs, takeover};
-use crate::api::Node;
-use crate::cluster::{self, Cluster, Registered};
-use crate::config::{BrokerConfig, Listener as Address, Topology};
-use crate::controller::Controller;
-use crate::coordinator::CoordinatorTopic;
-use crate::meta::METADATA_VERSION_FEATURE;
-use crate::net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
-use crate::os::{Os, Tasks};
-use crate::partition::{Partitions, Replication, Storage, Tiering, dir_moves};
-use crate::quorum::{ControllerStore, MetadataStore};
-use crate::server::{Loggers, NodeLinks, Server, sasl_listeners, serve_listener};
+use klog_node::Node;
+use klog_cluster::{self as cluster, Cluster, Registered};
+use klog_config::{BrokerConfig, Listener as Address, Topology};
+use klog_controller::Controller;
+use klog_coordinator::CoordinatorTopic;
+use klog_meta::METADATA_VERSION_FEATURE;
+use klog_net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
+use klog_os::{Os, Tasks};
+use klog_partition::{Partitions, Replication, Storage, Tiering, dir_moves};
+use klog_quorum::{ControllerStore, MetadataStore};
+use klog_server::{Loggers, NodeLinks, Server, sasl_listeners};
 
 const NO_LEADER_TO_COPY: &str =
     "waiting for an active controller; this node does not vote before it has copied the metadata";
@@ -125,13 +125,13 @@ impl Broker {
             };
         let Sockets { clients, controllers, addresses, secured, limits } = sockets;
         let server = Server::new((config, os), store, (sasl, secured), limits);
-        let node = Node::new(storage, server, (cluster, controller), cluster_id, loggers);
+        let node = Node::new(storage, server, klog_api::APIS, (cluster, controller), cluster_id, loggers);
         let (store, place) = own.unzip();
         let this = Broker { node: node.clone(), store, addresses, metrics };
         node.server.apply_limits();
         on_metadata(&node, |node| async move { node.server.apply_limits() });
         // The broker of this node reaches its own controller here too.
-        controllers.into_iter().for_each(|listener| serve_listener(&node, listener));
+        controllers.into_iter().for_each(|listener| node.serve(listener));
         if let Some(place) = place.filter(|_| broker_epoch == UNREGISTERED) {
             this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
         }
@@ -146,7 +146,7 @@ impl Broker {
             cluster.serve().await;
         }
         // Not before: Metadata lists no fenced broker, and librdkafka never recovers from an empty list.
-        clients.into_iter().for_each(|listener| serve_listener(&node, listener));
+        clients.into_iter().for_each(|listener| node.serve(listener));
         #[cfg(feature = "zookeeper")]
         super::projection::start(&node, this.store.clone());
         #[cfg(feature = "schemas")]

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use super::arrival::IdentityError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
-use crate::cluster::RegisterError;
-use crate::config::{ConfigError, IgnoredProtections};
-use crate::log::file_names::META_PROPERTIES;
-use crate::log::{LogDirError, MetaProperties, StorageError};
-use crate::net::BindError;
-use crate::quorum::{StartError as MetadataError, SubmitError};
-use crate::server::ListenerTlsError;
+use klog_cluster::RegisterError;
+use klog_config::{ConfigError, IgnoredProtections};
+use klog_log::file_names::META_PROPERTIES;
+use klog_log::{LogDirError, MetaProperties, StorageError};
+use klog_net::BindError;
+use klog_quorum::{StartError as MetadataError, SubmitError};
+use klog_server::ListenerTlsError;
 
 /// The reason why a broker does not start.
 #[derive(Debug, thiserror::Error)]
@@ -87,11 +87,11 @@ pub enum StartError {
     MetricsToken(#[from] TokenError),
     /// The settings of the bucket are not usable.
     #[error(transparent)]
-    Bucket(#[from] crate::remote::RemoteError),
+    Bucket(#[from] klog_remote::RemoteError),
     #[error(
         "this node has replicas of the tiered topic {0}, and needs klog.remote.url to read their older records"
     )]
-    NoBucket(crate::base::TopicName),
+    NoBucket(klog_base::TopicName),
     #[error("cannot start the threads for tiered storage")]
     Threads(#[source] std::io::Error),
     /// The broker cannot listen on the address of the schema registry.

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use super::roles::blocking;
 use super::start::Broker;
-use crate::api::Node;
-use crate::log::StorageError;
-use crate::meta::{BrokerChange, ClusterCommand, Command};
-use crate::partition::close;
-use crate::quorum::MetadataStore;
+use klog_node::Node;
+use klog_log::StorageError;
+use klog_meta::{BrokerChange, ClusterCommand, Command};
+use klog_partition::close;
+use klog_quorum::MetadataStore;
 
 /// The longest wait for the last tasks of a stopped broker.
 const TASKS_TIMEOUT: Duration = Duration::from_secs(1);

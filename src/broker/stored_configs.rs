@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::config::{BrokerConfig, IgnoredProtections, TopicConfig, Topology, topic_key};
-use crate::meta::{ConfigResource, Image, UNCLEAN_ELECTIONS};
-use crate::partition::Storage;
+use klog_config::{BrokerConfig, IgnoredProtections, TopicConfig, Topology, topic_key};
+use klog_meta::{ConfigResource, Image, UNCLEAN_ELECTIONS};
+use klog_partition::Storage;
 
 /// Warns of settings in the node's file that count only as configs of the whole cluster, because the
 /// controllers and all brokers must agree on them.

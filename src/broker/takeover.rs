@@ -3,14 +3,14 @@
 
 use std::path::PathBuf;
 
-use crate::base::TopicId;
-use crate::config::{BrokerConfig, IgnoredProtections, Source};
-use crate::log::{
+use klog_base::TopicId;
+use klog_config::{BrokerConfig, IgnoredProtections, Source};
+use klog_log::{
     LogDir, LogDirError, MetaProperties, MetaPropertiesFile, StorageError, read_meta_properties,
 };
-use crate::os::Os;
-use crate::quorum::{format_with, metadata_partition};
-use crate::zookeeper::{self, Ensemble, OldCluster, ZooKeeperError};
+use klog_os::Os;
+use klog_quorum::{format_with, metadata_partition};
+use klog_zookeeper::{self as zookeeper, Ensemble, OldCluster, ZooKeeperError};
 
 /// The reason why a cluster is not taken over.
 #[derive(Debug, thiserror::Error)]
@@ -143,7 +143,7 @@ pub fn write<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::parse_properties;
+    use klog_config::parse_properties;
 
     #[tokio::test]
     async fn empty_directory_is_refused_unless_the_file_is_for_kraft() {

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::net::ConnectionSettings;
-use crate::quorum::{Heard, survey};
+use klog_net::ConnectionSettings;
+use klog_quorum::{Heard, survey};
 
 /// Nodes that start together find each other within this time.
 const QUIET: Duration = Duration::from_secs(2);

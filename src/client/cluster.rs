@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::base::{ErrorCode, TopicId, TopicName, host_port};
-use crate::wire::metadata::{MetadataResponse, MetadataResponseTopic};
+use klog_base::{ErrorCode, TopicId, TopicName, host_port};
+use klog_wire::metadata::{MetadataResponse, MetadataResponseTopic};
 
 /// Brokers, topics and partition leaders, as of the last metadata response.
 #[derive(Clone, Debug, Default)]
@@ -88,7 +88,7 @@ impl Cluster {
             let known = self.topics.get(&name).map(Arc::as_ref);
             topics.insert(name, Arc::new(merged(known, topic)));
         }
-        let broker = |b: &crate::wire::metadata::MetadataResponseBroker| {
+        let broker = |b: &klog_wire::metadata::MetadataResponseBroker| {
             let rack = b.rack.as_ref().map(ToString::to_string);
             (b.node_id, Broker { host: b.host.to_string(), port: b.port, rack })
         };
@@ -123,7 +123,7 @@ fn merged(known: Option<&Topic>, topic: &MetadataResponseTopic) -> Topic {
     Topic { error, id: topic.topic_id, internal: topic.is_internal, partitions }
 }
 
-fn partition(partition: &crate::wire::metadata::MetadataResponsePartition) -> Partition {
+fn partition(partition: &klog_wire::metadata::MetadataResponsePartition) -> Partition {
     Partition {
         error: ErrorCode::from_wire(partition.error_code),
         leader: Some(partition.leader_id).filter(|id| *id >= 0),
@@ -137,7 +137,7 @@ fn partition(partition: &crate::wire::metadata::MetadataResponsePartition) -> Pa
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::metadata::{MetadataResponseBroker, MetadataResponsePartition};
+    use klog_wire::metadata::{MetadataResponseBroker, MetadataResponsePartition};
 
     fn response(id: u8, leader_id: i32, leader_epoch: i32) -> MetadataResponse {
         let partition = MetadataResponsePartition { leader_id, leader_epoch, ..Default::default() };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::error::ClientError;
 use super::handle::{Client, Purpose};
-use crate::net::RequestConnection;
+use klog_net::RequestConnection;
 
 #[doc(hidden)]
 impl Client {

@@ -9,9 +9,9 @@ use parking_lot::Mutex;
 
 use super::error::ClientError;
 use super::handle::{Client, Purpose};
-use crate::base::ErrorCode;
-use crate::net::RequestConnection;
-use crate::wire::find_coordinator::FindCoordinatorRequest;
+use klog_base::ErrorCode;
+use klog_net::RequestConnection;
+use klog_wire::find_coordinator::FindCoordinatorRequest;
 
 /// Kafka's coordinator types, as FindCoordinator names them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,8 +13,8 @@ use super::config::ClientConfig;
 use super::error::ConnectionError;
 use super::outage::OutageReporter;
 use super::random::backoff;
-use crate::base::with_causes;
-use crate::net::RequestConnection;
+use klog_base::with_causes;
+use klog_net::RequestConnection;
 
 #[derive(Debug)]
 pub(super) struct Endpoint {

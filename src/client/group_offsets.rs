@@ -8,13 +8,13 @@ use std::time::Duration;
 use bytestring::ByteString;
 
 use super::error::ConnectionError;
-use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
-use crate::net::RequestConnection;
-use crate::wire::offset_commit::{
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use klog_net::RequestConnection;
+use klog_wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
     OffsetCommitResponse,
 };
-use crate::wire::offset_fetch::{
+use klog_wire::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
     OffsetFetchResponse, OffsetFetchResponseGroup, OffsetFetchResponsePartition,
     OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,

@@ -17,9 +17,9 @@ use super::endpoint::Endpoint;
 use super::error::{ClientError, ConnectionError, Error};
 use super::metadata;
 use super::random::{backoff, random_u32};
-use crate::base::{ErrorCode, TopicName};
-use crate::net::RequestConnection;
-use crate::wire::Request;
+use klog_base::{ErrorCode, TopicName};
+use klog_net::RequestConnection;
+use klog_wire::Request;
 
 /// The time in which all brokers learn of a topic that another broker created.
 const METADATA_LAG: Duration = Duration::from_secs(3);

@@ -93,10 +93,10 @@ pub use subscription::Subscription;
 pub use bytes::Bytes;
 pub use bytestring::ByteString;
 
-pub use crate::auth::{SaslCredentials, SaslMechanism};
-pub use crate::base::{ErrorCode, InvalidTopicName, Millis, Secret, TopicId, TopicName};
-pub use crate::net::{
+pub use klog_auth::{SaslCredentials, SaslMechanism};
+pub use klog_base::{ErrorCode, InvalidTopicName, Millis, Secret, TopicId, TopicName};
+pub use klog_net::{
     OAuthSettings, OAuthTokens, OAuthUrl, Security, SecurityError, Tls, TlsSettings, TlsSource,
     TlsVersion,
 };
-pub use crate::record::TimestampType;
+pub use klog_record::TimestampType;

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::config::Isolation;
 use super::error::ClientError;
 use super::handle::Client;
-use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
-use crate::net::RequestConnection;
-use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use klog_net::RequestConnection;
+use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 /// Timestamp that stands for the end of the partition.
 pub(super) const LATEST: i64 = -1;

@@ -9,9 +9,9 @@ use tokio_util::sync::CancellationToken;
 use super::error::ClientError;
 use super::handle::ClientShared;
 use super::random::backoff;
-use crate::base::{ErrorCode, TopicName};
-use crate::net::RequestConnection;
-use crate::wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
+use klog_base::{ErrorCode, TopicName};
+use klog_net::RequestConnection;
+use klog_wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
 
 /// Runs until the client is closed. One refresh serves all requests that came before it.
 pub(super) async fn run(shared: Arc<ClientShared>, closed: CancellationToken) {

@@ -12,10 +12,10 @@ use tokio::net::{TcpListener, TcpStream};
 use super::admin::Admin;
 use super::config::ClientConfig;
 use super::handle::Client;
-use crate::base::Cursor;
-use crate::wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
-use crate::wire::metadata::{MetadataRequest, MetadataResponse, MetadataResponseBroker};
-use crate::wire::{Api, Encoder, Request, RequestHeader, decode_client_id, encode_response_header};
+use klog_base::Cursor;
+use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
+use klog_wire::metadata::{MetadataRequest, MetadataResponse, MetadataResponseBroker};
+use klog_wire::{Api, Encoder, Request, RequestHeader, decode_client_id, encode_response_header};
 
 /// Encodes the response body for a version and a request body.
 type Responder = Box<dyn FnMut(i16, Bytes) -> Bytes + Send>;

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::base::{Millis, TopicName};
-use crate::record::TimestampType;
+use klog_base::{Millis, TopicName};
+use klog_record::TimestampType;
 
 /// A record to send.
 #[derive(Clone, Debug)]

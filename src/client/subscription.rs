@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::admin::TopicListing;
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 /// The topics that a group member subscribes to.
 #[derive(Clone)]

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::fetcher::TopicIdPartition;
 use super::{ClusterContext, cuts, missed_deletes};
-use crate::base::{ErrorCode, LeaderEpoch, Offset, with_causes};
-use crate::log;
-use crate::partition::Partition;
-use crate::replica::{Applied, ApplyError, FetchPosition, LeaderData};
-use crate::wire::Records;
-use crate::wire::fetch::{EpochEndOffset, PartitionData};
+use klog_base::{ErrorCode, LeaderEpoch, Offset, with_causes};
+use klog_log as log;
+use klog_partition::Partition;
+use klog_replica::{Applied, ApplyError, FetchPosition, LeaderData};
+use klog_wire::Records;
+use klog_wire::fetch::{EpochEndOffset, PartitionData};
 
 /// The leader's answer for one partition.
 pub struct Fetched {

@@ -18,13 +18,13 @@ use super::apply::leader_data;
 use super::fetcher::fetch_version;
 use super::out_of_range::start_of_replica;
 use super::{ClusterContext, PeerError};
-use crate::base::{ErrorCode, LeaderEpoch, Offset, TopicId, group_by_topic, with_causes};
-use crate::meta::{allows_unclean, last_unclean_epoch};
-use crate::net::{ConnectionError, RequestConnection};
-use crate::partition::Partition;
-use crate::replica::{Compared, Comparison, FetchPosition};
-use crate::wire::Records;
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData, ReplicaState};
+use klog_base::{ErrorCode, LeaderEpoch, Offset, TopicId, group_by_topic, with_causes};
+use klog_meta::{allows_unclean, last_unclean_epoch};
+use klog_net::{ConnectionError, RequestConnection};
+use klog_partition::Partition;
+use klog_replica::{Compared, Comparison, FetchPosition};
+use klog_wire::Records;
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData, ReplicaState};
 
 /// A broker that starts, or whose metadata lag, answers within this time.
 const PATIENCE: Duration = Duration::from_secs(3);

@@ -9,13 +9,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::ClusterContext;
-use crate::base::{Offset, Protection, quoted, with_causes};
-use crate::log::file_names::LOG_SUFFIX;
-use crate::log::{ReadError, StorageError, path_in};
-use crate::meta::{allows_unclean, last_unclean_epoch};
-use crate::partition::Partition;
-use crate::record::split_fetched;
-use crate::replica::FetchPosition;
+use klog_base::{Offset, Protection, quoted, with_causes};
+use klog_log::file_names::LOG_SUFFIX;
+use klog_log::{ReadError, StorageError, path_in};
+use klog_meta::{allows_unclean, last_unclean_epoch};
+use klog_partition::Partition;
+use klog_record::split_fetched;
+use klog_replica::FetchPosition;
 
 const READ_BYTES: usize = 4 << 20;
 

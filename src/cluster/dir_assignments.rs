@@ -9,10 +9,10 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use super::fetcher::TopicIdPartition;
-use crate::base::{TopicId, with_causes};
-use crate::meta::{ClusterCommand, Command, ReplicaDir};
-use crate::partition::Storage;
-use crate::wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, request};
+use klog_base::{TopicId, with_causes};
+use klog_meta::{ClusterCommand, Command, ReplicaDir};
+use klog_partition::Storage;
+use klog_wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, request};
 
 /// Assignments in one request, as in Kafka.
 const AT_MOST: usize = 2000;

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::fetcher::TopicIdPartition;
-use crate::base::TopicId;
-use crate::replica::FetchPosition;
-use crate::wire::fetch::{FetchPartition, FetchTopic, ForgottenTopic};
+use klog_base::TopicId;
+use klog_replica::FetchPosition;
+use klog_wire::fetch::{FetchPartition, FetchTopic, ForgottenTopic};
 
 /// A session with one leader.
 #[derive(Debug, Default)]

@@ -12,12 +12,12 @@ use tokio::time::{Instant, sleep_until};
 use super::apply::{Fetched, Outcome, apply_all};
 use super::fetch_session::{FetchSession, SessionChanges};
 use super::{ClusterContext, PeerError, out_of_range};
-use crate::base::{ErrorCode, Offset, TopicId, with_causes};
-use crate::meta::Image;
-use crate::net::{ConnectionSettings, Link, RequestConnection};
-use crate::partition::Partition;
-use crate::replica::{FetchPosition, Role};
-use crate::wire::fetch::{FetchRequest, FetchResponse, ReplicaState};
+use klog_base::{ErrorCode, Offset, TopicId, with_causes};
+use klog_meta::Image;
+use klog_net::{ConnectionSettings, Link, RequestConnection};
+use klog_partition::Partition;
+use klog_replica::{FetchPosition, Role};
+use klog_wire::fetch::{FetchRequest, FetchResponse, ReplicaState};
 
 /// The pause after a first failure. It doubles up to `replica.fetch.backoff.ms`.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);

@@ -9,8 +9,8 @@ use tokio::sync::mpsc;
 
 use super::ClusterContext;
 use super::fetcher::Fetcher;
-use crate::partition::Partition;
-use crate::replica::Role;
+use klog_partition::Partition;
+use klog_replica::Role;
 
 /// Passes partitions to a fetcher.
 type NewPartitions = mpsc::UnboundedSender<Arc<Partition>>;

@@ -9,12 +9,12 @@ use arc_swap::ArcSwap;
 use bytes::{BufMut, Bytes, BytesMut};
 
 use super::Cluster;
-use crate::base::{ErrorCode, with_causes};
-use crate::os::Chunk;
-use crate::quorum::ControllerLink;
-use crate::server::{Origin, Proof, Refusal};
-use crate::wire::SecretBytes;
-use crate::wire::envelope::EnvelopeRequest;
+use klog_base::{ErrorCode, with_causes};
+use klog_os::Chunk;
+use klog_quorum::ControllerLink;
+use klog_server::{Origin, Proof, Refusal};
+use klog_wire::SecretBytes;
+use klog_wire::envelope::EnvelopeRequest;
 
 /// The time for a request that waits for other brokers, as Kafka's tools allow it.
 const TIMEOUT: Duration = Duration::from_secs(60);

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 use super::ClusterContext;
-use crate::base::{ErrorCode, TopicId, millis, with_causes};
-use crate::config::BrokerConfig;
-use crate::meta::PROBE_MARK;
-use crate::os::Os;
-use crate::quorum::ControllerLink;
-use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
+use klog_base::{ErrorCode, TopicId, millis, with_causes};
+use klog_config::BrokerConfig;
+use klog_meta::PROBE_MARK;
+use klog_os::Os;
+use klog_quorum::ControllerLink;
+use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 /// The pause before a failed heartbeat is repeated.
 const RETRY: Duration = Duration::from_millis(100);

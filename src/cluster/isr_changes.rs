@@ -9,11 +9,11 @@ use tokio::sync::mpsc;
 
 use super::ClusterContext;
 use super::fetcher::TopicIdPartition;
-use crate::base::{ErrorCode, TopicId, with_causes};
-use crate::partition::WantedIsr;
-use crate::quorum::ControllerLink;
-use crate::replica::IsrAnswer;
-use crate::wire::alter_partition::{AlterPartitionRequest, request};
+use klog_base::{ErrorCode, TopicId, with_causes};
+use klog_partition::WantedIsr;
+use klog_quorum::ControllerLink;
+use klog_replica::IsrAnswer;
+use klog_wire::alter_partition::{AlterPartitionRequest, request};
 
 /// Time limit of a request.
 const TIMEOUT: Duration = Duration::from_secs(30);

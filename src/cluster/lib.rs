@@ -38,11 +38,11 @@ use self::fetchers::Fetchers;
 use self::forwarding::{ControllerVersions, refresh_versions};
 use self::heartbeats::{Heartbeats, TargetState};
 use self::quotas::ReplicationQuotas;
-use crate::base::millis;
-use crate::config::Topology;
-use crate::net::{ConnectionSettings, ListenerName};
-use crate::partition::{ControllerRequests, DamagedSegment, Partition, Storage};
-use crate::quorum::{ControllerLink, Memory};
+use klog_base::millis;
+use klog_config::Topology;
+use klog_net::{ConnectionSettings, ListenerName};
+use klog_partition::{ControllerRequests, DamagedSegment, Partition, Storage};
+use klog_quorum::{ControllerLink, Memory};
 
 /// The longest wait until the controller has moved this broker's leaders away, as in Kafka.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(300);

@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 
-use crate::base::{Millis, Offset};
-use crate::log::Log;
-use crate::partition::Partition;
-use crate::record::split_fetched;
+use klog_base::{Millis, Offset};
+use klog_log::Log;
+use klog_partition::Partition;
+use klog_record::split_fetched;
 
 /// The log holds only what one copy from its start has brought.
 const COPYING: i64 = i64::MAX;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::base::{BrokerId, TopicId};
-use crate::config::{BrokerConfig, ClusterConfig};
-use crate::log::LogDir;
-use crate::os::Os;
-use crate::quorum::{Observer, ObserverSettings, StartError as MetadataError};
-use crate::server::NodeLinks;
+use klog_base::{BrokerId, TopicId};
+use klog_config::{BrokerConfig, ClusterConfig};
+use klog_log::LogDir;
+use klog_os::Os;
+use klog_quorum::{Observer, ObserverSettings, StartError as MetadataError};
+use klog_server::NodeLinks;
 
 /// Reads the metadata of a cluster from its controllers.
 pub async fn observe(

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{ClusterContext, PeerError, cuts};
-use crate::base::{ErrorCode, Offset, with_causes};
-use crate::net::RequestConnection;
-use crate::partition::Partition;
-use crate::replica::FetchPosition;
-use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use klog_base::{ErrorCode, Offset, with_causes};
+use klog_net::RequestConnection;
+use klog_partition::Partition;
+use klog_replica::FetchPosition;
+use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const LATEST: i64 = -1;

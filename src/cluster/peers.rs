@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use crate::base::host_port;
-use crate::net::{ConnectionError, ConnectionSettings, Link, ListenerName, RequestConnection};
-use crate::quorum::MetadataStore;
-use crate::server::endpoints::endpoint;
-use crate::wire::Request;
+use klog_base::host_port;
+use klog_net::{ConnectionError, ConnectionSettings, Link, ListenerName, RequestConnection};
+use klog_quorum::MetadataStore;
+use klog_server::endpoints::endpoint;
+use klog_wire::Request;
 
 /// Time limit of a request to another broker.
 const TIMEOUT: Duration = Duration::from_secs(30);

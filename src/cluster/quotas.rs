@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use crate::config::BrokerConfig;
-use crate::os::steady_ms;
-use crate::replica::ReplicationQuota;
+use klog_config::BrokerConfig;
+use klog_os::steady_ms;
+use klog_replica::ReplicationQuota;
 
 /// The quotas of a broker.
 #[derive(Debug)]

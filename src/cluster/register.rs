@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use crate::base::{ErrorCode, TopicId, millis, with_causes};
-use crate::config::BrokerConfig;
-use crate::meta::records::nodes::BrokerEndpoint;
-use crate::meta::{BROKER_FEATURES, Image, claimed_features};
-use crate::quorum::{ControllerLink, MetadataStore};
-use crate::wire::UnknownTags;
-use crate::wire::broker_registration::BrokerRegistrationRequest;
+use klog_base::{ErrorCode, TopicId, millis, with_causes};
+use klog_config::BrokerConfig;
+use klog_meta::records::nodes::BrokerEndpoint;
+use klog_meta::{BROKER_FEATURES, Image, claimed_features};
+use klog_quorum::{ControllerLink, MetadataStore};
+use klog_wire::UnknownTags;
+use klog_wire::broker_registration::BrokerRegistrationRequest;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause between two attempts.

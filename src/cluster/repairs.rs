@@ -10,12 +10,12 @@ use tokio::sync::mpsc;
 use super::fetcher::fetch_version;
 use super::fetchers::Fetchers;
 use super::{ClusterContext, PeerError};
-use crate::base::{ErrorCode, Offset, with_causes};
-use crate::log::{CopyError, Replacement, SegmentCopy, StorageError};
-use crate::meta::Topic;
-use crate::partition::{DamagedSegment, Partition};
-use crate::wire::Records;
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
+use klog_base::{ErrorCode, Offset, with_causes};
+use klog_log::{CopyError, Replacement, SegmentCopy, StorageError};
+use klog_meta::Topic;
+use klog_partition::{DamagedSegment, Partition};
+use klog_wire::Records;
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
 
 /// The pause before another attempt.
 const PAUSE: Duration = Duration::from_secs(1);

@@ -112,7 +112,7 @@ fn split_unescaped(name: &str) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::{Entry, Source, parse_yaml};
+    use crate::{Entry, Source, parse_yaml};
 
     fn load(entries: &[(&str, &str)]) -> Result<BrokerConfig, String> {
         let entry = |(key, value): &(&str, &str)| Entry {

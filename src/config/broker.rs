@@ -11,7 +11,7 @@ use super::metrics::{MetricsSecurity, hidden, metrics_listener, path, path_text,
 use super::remote::{RemoteConfig, bucket_url};
 use super::value::{boolean, fraction, list, number, word};
 use super::{Listener, QuotaConfig, SecurityConfig, SecurityProtocol, Source, TopicConfig};
-use crate::base::Secret;
+use klog_base::Secret;
 
 broker_config! {
     derived {

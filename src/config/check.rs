@@ -8,7 +8,7 @@ use super::load::Entry;
 use super::problem::ConfigError;
 use super::security_protocol::SecurityProtocol;
 use super::{Source, cluster};
-use crate::config::Topology;
+use crate::Topology;
 
 impl BrokerConfig {
     pub(super) fn check(&self, entries: &[&Entry], errors: &mut Vec<ConfigError>) {

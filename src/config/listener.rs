@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::security_protocol::SecurityProtocol;
 use super::value::{InvalidValue, list};
-use crate::base::host_port;
+use klog_base::host_port;
 
 /// A listener, written as `NAME://host:port`.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -14,7 +14,7 @@ use super::topic_keys::{TOPIC_KEYS, broker_key, topic_key};
 use super::unused_keys::{Accepted, UnusedKeys};
 use super::value::InvalidValue;
 use super::{Source, cluster};
-use crate::config::Topology;
+use crate::Topology;
 
 /// A file with more problems or unknown keys is probably not a broker's configuration.
 const MAX_PROBLEMS: usize = 100;

@@ -6,7 +6,7 @@ use super::broker::BrokerConfig;
 use super::listener::Listener;
 use super::security_protocol::SecurityProtocol;
 use super::value::InvalidValue;
-use crate::base::Secret;
+use klog_base::Secret;
 
 const KEYSTORE: &str = "klog.metrics.ssl.keystore.location";
 const OF_LISTENER: &str = "klog.metrics.ssl.listener";
@@ -121,7 +121,7 @@ impl BrokerConfig {
 
 #[cfg(test)]
 mod tests {
-    use crate::config::{BrokerConfig, Loaded, parse_properties};
+    use crate::{BrokerConfig, Loaded, parse_properties};
 
     const OPEN: &str = "klog.metrics.listener=0.0.0.0:9644\n";
     const TLS: &str = "klog.metrics.ssl.keystore.location=/a.pem\n";

@@ -6,7 +6,7 @@ use super::broker::BrokerConfig;
 use super::key_table::filled_by_rows;
 use super::topic::TopicConfig;
 use super::value::InvalidValue;
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The topic config that turns tiered storage on.
 pub const REMOTE_STORAGE_ENABLE: &str = "remote.storage.enable";

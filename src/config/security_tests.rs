@@ -1,4 +1,4 @@
-use crate::config::{BrokerConfig, ConfigError, Loaded, SecurityProtocol, parse_properties};
+use crate::{BrokerConfig, ConfigError, Loaded, SecurityProtocol, parse_properties};
 
 fn load(text: &str) -> Result<Loaded, Vec<ConfigError>> {
     BrokerConfig::load(&parse_properties(text))

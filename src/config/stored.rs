@@ -52,7 +52,7 @@ impl BrokerConfig {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::parse_properties;
+    use crate::parse_properties;
 
     fn missing(file: &str, key: &str, value: &str) -> Vec<String> {
         let file = format!(

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::Source;
 use super::load::Entry;
 use super::problem::ConfigError;
-use crate::base::{self, Property};
+use klog_base::{self as base, Property};
 
 /// The deepest nesting of brackets. The YAML parser's time grows with the square of the depth.
 const MAX_DEPTH: usize = 32;

@@ -13,11 +13,11 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::config::BrokerConfig;
-use crate::meta::records::nodes::BrokerEndpoint;
-use crate::meta::{ClusterAnswer, ClusterCommand, Command, Image, Sessions};
-use crate::os::{Tasks, steady_ms};
-use crate::quorum::{ControllerStore, MetadataStore, SubmitError};
+use klog_config::BrokerConfig;
+use klog_meta::records::nodes::BrokerEndpoint;
+use klog_meta::{ClusterAnswer, ClusterCommand, Command, Image, Sessions};
+use klog_os::{Tasks, steady_ms};
+use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 
 /// How often to look for brokers without a session.
 const SESSION_CHECK: Duration = Duration::from_millis(250);
@@ -65,7 +65,7 @@ impl Controller {
             store,
             cluster_id,
             endpoint,
-            features: crate::meta::claimed_features(config),
+            features: klog_meta::claimed_features(config),
             probes_machines: config.is_default("broker.session.timeout.ms"),
             heard_at: Mutex::default(),
             session_ms: config.broker_session_ms,

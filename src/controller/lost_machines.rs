@@ -9,10 +9,10 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 use super::{Controller, fence_expired};
-use crate::meta::asks_for_probes;
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::net::{SUSPECT_AFTER, is_machine_gone};
-use crate::quorum::MetadataStore;
+use klog_meta::asks_for_probes;
+use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_net::{SUSPECT_AFTER, is_machine_gone};
+use klog_quorum::MetadataStore;
 
 const CHECK: Duration = Duration::from_millis(200);
 /// Other brokers send a heartbeat every two seconds by default.

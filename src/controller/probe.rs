@@ -16,9 +16,9 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::{Controller, fence_expired};
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::quorum::MetadataStore;
-use crate::wire::broker_registration::BrokerRegistrationRequest;
+use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_quorum::MetadataStore;
+use klog_wire::broker_registration::BrokerRegistrationRequest;
 
 /// A machine that is down refuses no connection. That is for `lost_machines.rs`.
 const TIMEOUT: Duration = Duration::from_millis(200);

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Controller;
-use crate::meta::ClusterCommand;
-use crate::quorum::MetadataStore;
-use crate::wire::controller_registration::ControllerRegistrationRequest;
+use klog_meta::ClusterCommand;
+use klog_quorum::MetadataStore;
+use klog_wire::controller_registration::ControllerRegistrationRequest;
 
 /// The pause between two attempts.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

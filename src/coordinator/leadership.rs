@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset};
-use crate::log::{self, Verification, VerificationGuard};
-use crate::partition::{Partition, Storage, Unacknowledged};
-use crate::record::{Batch, Checked};
-use crate::replica::AppendError;
+use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset};
+use klog_log::{self as log, Verification, VerificationGuard};
+use klog_partition::{Partition, Storage, Unacknowledged};
+use klog_record::{Batch, Checked};
+use klog_replica::AppendError;
 
 /// The records that a request has to wait for before it is answered; `None` if it need not wait.
 pub type Durable = Option<Unacknowledged>;

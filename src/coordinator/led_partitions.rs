@@ -10,9 +10,9 @@ use parking_lot::RwLock;
 use super::id_partitioner::IdPartitioner;
 use super::leadership::Leadership;
 use super::topic::{CoordinatorTopic, LoadError, read_all};
-use crate::base::{ErrorCode, with_causes};
-use crate::partition::{Slot, Storage};
-use crate::record::Batch;
+use klog_base::{ErrorCode, with_causes};
+use klog_partition::{Slot, Storage};
+use klog_record::Batch;
 
 /// The partitions of a coordinator's topic as they are now.
 #[derive(Debug, Default)]

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use tokio::sync::oneshot;
 
 use super::*;
-use crate::base::LeaderEpoch;
-use crate::partition::Partition;
-use crate::partition::local::tests::{append_one, open};
-use crate::replica::Assignment;
+use klog_base::LeaderEpoch;
+use klog_partition::Partition;
+use klog_partition::local::tests::{append_one, open};
+use klog_replica::Assignment;
 
 /// A state that holds a parked request.
 type Parked = oneshot::Sender<()>;

@@ -14,9 +14,9 @@ use super::led_partitions::{LedPartitions, PartitionsNow};
 use super::migration::migrate;
 use super::topic::CoordinatorTopic;
 use super::txns::TransactionCoordinator;
-use crate::base::ErrorCode;
-use crate::config::Topology;
-use crate::partition::Storage;
+use klog_base::ErrorCode;
+use klog_config::Topology;
+use klog_partition::Storage;
 
 #[derive(Debug)]
 pub struct Loader {

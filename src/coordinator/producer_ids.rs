@@ -4,11 +4,11 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::auth::Principal;
-use crate::base::{ErrorCode, with_causes};
-use crate::meta::Command;
-use crate::net::ClientRateLimiter;
-use crate::quorum::{MetadataStore, SubmitError};
+use klog_auth::Principal;
+use klog_base::{ErrorCode, with_causes};
+use klog_meta::Command;
+use klog_net::ClientRateLimiter;
+use klog_quorum::{MetadataStore, SubmitError};
 
 /// Ids per block, as in Kafka.
 const BLOCK: i64 = 1000;

@@ -4,17 +4,17 @@
 use std::sync::Arc;
 
 use super::id_partitioner::IdPartitioner;
-use crate::base::{Offset, PartitionIndex, TopicPartition};
-use crate::config::{BrokerConfig, Topology};
-use crate::log::ReadError;
-use crate::meta::{Image, NewTopic};
-use crate::partition::Partition;
-use crate::record::control::ControlRecord;
-use crate::record::{
+use klog_base::{Offset, PartitionIndex, TopicPartition};
+use klog_config::{BrokerConfig, Topology};
+use klog_log::ReadError;
+use klog_meta::{Image, NewTopic};
+use klog_partition::Partition;
+use klog_record::control::ControlRecord;
+use klog_record::{
     Batch, BatchBuilder, BatchError, BatchOptions, BuildError, ReadRecordsError, Record,
     split_batches,
 };
-use crate::wire::EncodeError;
+use klog_wire::EncodeError;
 
 const READ_BYTES: usize = 4 << 20;
 /// The limit for one decompressed batch of a coordinator's topic.

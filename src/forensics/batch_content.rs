@@ -6,10 +6,10 @@ use bytes::Bytes;
 
 use super::finding::FindingKind;
 use super::salvage_scan::ScannedBatch;
-use crate::log::FileBatch;
-use crate::os::DiskFile;
-use crate::record::legacy::{LegacyBatch, LegacyError};
-use crate::record::{
+use klog_log::FileBatch;
+use klog_os::DiskFile;
+use klog_record::legacy::{LegacyBatch, LegacyError};
+use klog_record::{
     AnyBatch, Batch, BatchError, Codec, MAX_DECOMPRESSED_BYTES, PREFIX_LEN, ReadAnyError,
     ReadRecordsError, TimestampType,
 };
@@ -79,7 +79,7 @@ impl ScannedBatch {
     pub fn codec(&self) -> Result<Codec, BatchError> {
         match self.found.header {
             Some(header) => header.codec(),
-            None => crate::record::Attributes(i16::from(self.head[PREFIX_LEN])).codec(),
+            None => klog_record::Attributes(i16::from(self.head[PREFIX_LEN])).codec(),
         }
     }
 
@@ -89,7 +89,7 @@ impl ScannedBatch {
             (Some(header), _) => Some(header.timestamp_type()),
             (None, 0) => None,
             (None, _) => {
-                Some(crate::record::Attributes(i16::from(self.head[PREFIX_LEN])).timestamp_type())
+                Some(klog_record::Attributes(i16::from(self.head[PREFIX_LEN])).timestamp_type())
             }
         }
     }

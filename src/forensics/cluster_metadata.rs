@@ -8,11 +8,11 @@ use super::file_kind::FileKind;
 use super::partition_dir::PartitionDir;
 use super::segment_reader::Segments;
 use super::txn_outcomes::TxnOutcomes;
-use crate::base::{PartitionIndex, TopicId, TopicPartition};
-use crate::log::StorageError;
-use crate::meta::{Image, MetadataRecord};
-use crate::os::Disk;
-use crate::record::Record;
+use klog_base::{PartitionIndex, TopicId, TopicPartition};
+use klog_log::StorageError;
+use klog_meta::{Image, MetadataRecord};
+use klog_os::Disk;
+use klog_record::Record;
 
 /// The folder of the metadata log.
 pub const METADATA_FOLDER: &str = "__cluster_metadata-0";

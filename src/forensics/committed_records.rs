@@ -7,9 +7,9 @@ use bytes::Bytes;
 use super::salvage_scan::{ScanItem, ScannedBatch};
 use super::segment_reader::{SegmentFile, SegmentReader, Segments, StopAt};
 use super::txn_outcomes::{BatchVisibility, TxnOutcomes};
-use crate::log::StorageError;
-use crate::os::Disk;
-use crate::record::{MAX_DECOMPRESSED_BYTES, Record};
+use klog_log::StorageError;
+use klog_os::Disk;
+use klog_record::{MAX_DECOMPRESSED_BYTES, Record};
 
 /// Calls `note` with every visible record. Returns false if any batch was damaged.
 pub fn for_each_committed_record(

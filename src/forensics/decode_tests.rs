@@ -4,10 +4,10 @@ use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::*;
-use crate::base::TopicPartition;
-use crate::group::{CommittedOffset, CoordinatorRecord};
-use crate::meta::MetadataRecord;
-use crate::record::control::ControlRecord;
+use klog_base::TopicPartition;
+use klog_group::{CommittedOffset, CoordinatorRecord};
+use klog_meta::MetadataRecord;
+use klog_record::control::ControlRecord;
 
 fn shown(internal: InternalTopic, key: Option<&[u8]>, value: Option<&[u8]>) -> (String, String) {
     let own = |bytes: Option<&[u8]>| bytes.map(Bytes::copy_from_slice);
@@ -68,7 +68,7 @@ fn record_that_breaks_its_schema_is_shown_as_hex() {
 
 #[test]
 fn metadata_record_shows_ids_and_tagged_fields() {
-    let mut topic = crate::meta::records::topics::PartitionRecord {
+    let mut topic = klog_meta::records::topics::PartitionRecord {
         partition_id: 1,
         replicas: vec![1, 2],
         ..Default::default()

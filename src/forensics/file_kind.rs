@@ -1,13 +1,13 @@
 //! The kinds of files in a data directory, recognised by name.
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     BOOTSTRAP_CHECKPOINT, CLEAN_SHUTDOWN, CLEANED_SUFFIX, CLEANER_CHECKPOINT, DELETED_SUFFIX,
     INDEX_SUFFIX, LEADER_EPOCH_CHECKPOINT, LOCK, LOG_START_CHECKPOINT, LOG_SUFFIX, META_PROPERTIES,
     METADATA_SNAPSHOT_SUFFIX, PARTITION_METADATA, PRODUCER_SNAPSHOT_SUFFIX, QUORUM_STATE,
     RECOVERY_POINT_CHECKPOINT, REPLICATION_CHECKPOINT, SWAP_SUFFIX, TIME_INDEX_SUFFIX, TMP_SUFFIX,
     TXN_INDEX_SUFFIX,
 };
-use crate::log::offset_of;
+use klog_log::offset_of;
 
 /// A checkpoint file with one offset per partition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -5,8 +5,8 @@ use std::marker::PhantomData;
 use std::path::Path;
 
 use super::finding::{FindingKind, Findings};
-use crate::log::IndexEntry;
-use crate::os::DiskFile;
+use klog_log::IndexEntry;
+use klog_os::DiskFile;
 
 /// Bytes per read.
 const WINDOW: usize = 64 << 10;

@@ -1,13 +1,13 @@
 //! The kinds of paths that the command line accepts: a file, a partition's folder, a data
 //! directory.
 
-use crate::log::file_names::META_PROPERTIES;
+use klog_log::file_names::META_PROPERTIES;
 use std::path::{Path, PathBuf};
 
 use super::file_kind::FileKind;
 use super::partition_dir::{PartitionDir, name_of};
-use crate::log::StorageError;
-use crate::os::{Disk, Entry};
+use klog_log::StorageError;
+use klog_os::{Disk, Entry};
 
 /// A path and its kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -77,8 +77,8 @@ fn is_known(entry: &Entry) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::forensics::partition_dir::partition_dirs;
-    use crate::os::Os;
+    use crate::partition_dir::partition_dirs;
+    use klog_os::Os;
 
     #[test]
     fn folder_kind_follows_from_its_name_or_content() {

@@ -2,10 +2,10 @@
 
 use std::io;
 
-use crate::log::ChecksumScan;
-use crate::os::DiskFile;
-use crate::record::layout::MAGIC_AT;
-use crate::record::{BatchHeader, HEADER_LEN, Prefix};
+use klog_log::ChecksumScan;
+use klog_os::DiskFile;
+use klog_record::layout::MAGIC_AT;
+use klog_record::{BatchHeader, HEADER_LEN, Prefix};
 
 /// Bytes per read.
 const WINDOW: usize = 256 << 10;

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use super::offset_order::{OrderedScan, Placement, SegmentBounds};
 use super::salvage_scan::{SalvageScan, ScanItem};
-use crate::log::{
+use klog_log::{
     FileBatch, HeaderScan, ProducerStates, ReadError, StorageError, TxnIndexEntry, TxnMarker,
 };
-use crate::os::{DiskFile, FileSlice};
-use crate::record::{Batch, BatchHeader};
+use klog_os::{DiskFile, FileSlice};
+use klog_record::{Batch, BatchHeader};
 
 /// Calls `visit` with every batch of format 2, in offset order. If `is_sound`, the checksums of the
 /// segment were verified before, and only headers are read.

@@ -1,8 +1,8 @@
 use super::*;
-use crate::base::TopicPartition;
-use crate::group::{CommittedOffset, CoordinatorRecord};
-use crate::os::Os;
-use crate::record::{BatchBuilder, BatchOptions, BatchProducer};
+use klog_base::TopicPartition;
+use klog_group::{CommittedOffset, CoordinatorRecord};
+use klog_os::Os;
+use klog_record::{BatchBuilder, BatchOptions, BatchProducer};
 
 fn batch(offset: i64, producer: i64, key: Option<&[u8]>, value: Option<&[u8]>) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions {
@@ -27,7 +27,7 @@ impl Data {
 
     fn overview(&self) -> Overview {
         let disk = Os::real().disk;
-        let folders = crate::forensics::partition_dirs(&*disk, self.0.path()).unwrap();
+        let folders = crate::partition_dirs(&*disk, self.0.path()).unwrap();
         let options = OverviewOptions { threads: 2, wanted: &|_| true, progress: &|_| {} };
         Overview::of(&*disk, self.0.path(), &folders, options).unwrap()
     }

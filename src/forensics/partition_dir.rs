@@ -1,13 +1,13 @@
 //! The folder of one partition.
 
-use crate::log::file_names::PARTITION_METADATA;
+use klog_log::file_names::PARTITION_METADATA;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use super::file_kind::FileKind;
-use crate::base::{TopicId, TopicPartition};
-use crate::log::{StorageError, partition_of, topic_id_in};
-use crate::os::Disk;
+use klog_base::{TopicId, TopicPartition};
+use klog_log::{StorageError, partition_of, topic_id_in};
+use klog_os::Disk;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PartitionDir {

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::base::TopicPartition;
-use crate::log::partition_of;
+use klog_base::TopicPartition;
+use klog_log::partition_of;
 
 /// Parses a folder name, also while Kafka moves the partition to another disk (`-future`).
 pub fn partition_from_name(name: &str) -> Option<TopicPartition> {

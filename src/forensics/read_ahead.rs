@@ -14,9 +14,9 @@ use parking_lot::Mutex;
 
 use super::batch_content::read_content;
 use super::salvage_scan::ScannedBatch;
-use crate::log::FileBatch;
-use crate::os::DiskFile;
-use crate::record::{AnyBatch, HEADER_LEN, PREFIX_LEN, Prefix, split_any};
+use klog_log::FileBatch;
+use klog_os::DiskFile;
+use klog_record::{AnyBatch, HEADER_LEN, PREFIX_LEN, Prefix, split_any};
 
 /// Bytes per window. Large enough that threads rarely wait for each other, small enough that the
 /// bytes are still in the CPU cache when their checksums are computed. The rest of a batch that

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use tempfile::TempDir;
 
 use super::{ReadAhead, START_AFTER};
-use crate::forensics::{BatchContent, ReadAheadOptions, SalvageScan, ScanItem, UnreadableRecords};
-use crate::os::{DiskFile, OpenMode, Os};
-use crate::record::{BatchBuilder, BatchOptions, Codec};
+use crate::{BatchContent, ReadAheadOptions, SalvageScan, ScanItem, UnreadableRecords};
+use klog_os::{DiskFile, OpenMode, Os};
+use klog_record::{BatchBuilder, BatchOptions, Codec};
 
 /// 9 MB of batches of different sizes: some larger than a window, one too large for read-ahead.
 fn batches() -> Vec<Vec<u8>> {

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::batch_content::{BatchContent, UnreadableRecords};
 use super::next_batch::{self, OffsetRange};
 use super::read_ahead::{ReadAhead, ReadAheadOptions};
-use crate::log::{ChecksumScan, FileBatch, ScanError};
-use crate::os::DiskFile;
-use crate::record::{BatchError, BatchHeader, HEADER_LEN, Prefix};
+use klog_log::{ChecksumScan, FileBatch, ScanError};
+use klog_os::DiskFile;
+use klog_record::{BatchError, BatchHeader, HEADER_LEN, Prefix};
 
 /// A batch in a file.
 #[derive(Clone, Debug)]

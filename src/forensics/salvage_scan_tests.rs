@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use super::{Gap, SalvageScan, ScanItem};
-use crate::os::{OpenMode, Os};
-use crate::record::{BatchBuilder, BatchOptions};
+use klog_os::{OpenMode, Os};
+use klog_record::{BatchBuilder, BatchOptions};
 
 /// Three records with offsets from `base`.
 fn batch(base: i64, value: &[u8]) -> Vec<u8> {

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use super::partition_dir::PartitionDir;
 use super::read_ahead::ReadAheadOptions;
 use super::salvage_scan::{SalvageScan, ScanItem};
-use crate::log::StorageError;
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_log::StorageError;
+use klog_os::{Disk, DiskFile, OpenMode};
 
 /// The segment files to read.
 #[derive(Clone, Debug)]

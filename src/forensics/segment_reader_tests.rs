@@ -1,7 +1,7 @@
 use super::*;
-use crate::log::StorageError;
-use crate::os::Os;
-use crate::record::{BatchBuilder, BatchOptions};
+use klog_log::StorageError;
+use klog_os::Os;
+use klog_record::{BatchBuilder, BatchOptions};
 
 fn batch(offset: i64) -> Vec<u8> {
     let options = BatchOptions { base_offset: offset, ..BatchOptions::default() };

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use super::batch_content::BatchContent;
 use super::salvage_scan::{Gap, ScanItem, ScannedBatch};
-use crate::record::Codec;
+use klog_record::Codec;
 
 /// Statistics of one codec.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -109,7 +109,7 @@ impl Stats {
         packed.bytes += size;
         if let Some(content) = content {
             packed.decompressed_bytes += content.decompressed_bytes;
-            packed.measured_bytes += size.saturating_sub(crate::record::HEADER_LEN as u64);
+            packed.measured_bytes += size.saturating_sub(klog_record::HEADER_LEN as u64);
         }
     }
 

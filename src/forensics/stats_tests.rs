@@ -1,7 +1,7 @@
 use super::*;
-use crate::forensics::SalvageScan;
-use crate::os::{OpenMode, Os};
-use crate::record::{BatchBuilder, BatchOptions};
+use crate::SalvageScan;
+use klog_os::{OpenMode, Os};
+use klog_record::{BatchBuilder, BatchOptions};
 
 fn batch(offset: i64, codec: Codec, records: usize) -> Vec<u8> {
     let options = BatchOptions { base_offset: offset, codec, ..BatchOptions::default() };
@@ -23,7 +23,7 @@ fn stats(bytes: &[u8]) -> Stats {
     while let Some(item) = scan.next().unwrap() {
         let content = match &item {
             ScanItem::Batch(scanned) => {
-                Some(crate::forensics::read_content(&scanned.batch(&*file).unwrap()).unwrap())
+                Some(crate::read_content(&scanned.batch(&*file).unwrap()).unwrap())
             }
             ScanItem::Gap(_) => None,
         };

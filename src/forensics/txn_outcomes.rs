@@ -13,9 +13,9 @@ use super::file_kind::FileKind;
 use super::read_ahead::ReadAheadOptions;
 use super::salvage_scan::{ScanItem, ScannedBatch};
 use super::segment_reader::{SegmentFile, SegmentReader, Segments, StopAt};
-use crate::log::{SnapshotEntry, StorageError, TxnMarker, snapshot_entries};
-use crate::os::Disk;
-use crate::record::{AnyBatch, BatchHeader};
+use klog_log::{SnapshotEntry, StorageError, TxnMarker, snapshot_entries};
+use klog_os::Disk;
+use klog_record::{AnyBatch, BatchHeader};
 
 /// The outcomes of one partition's transactions. Batches must be added in offset order.
 #[derive(Clone, Debug, Default)]
@@ -219,7 +219,7 @@ fn snapshot_at(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::{BatchBuilder, BatchOptions, BatchProducer};
+    use klog_record::{BatchBuilder, BatchOptions, BatchProducer};
 
     fn batch(producer: i64, offset: i64) -> BatchHeader {
         let none: [(&[u8], Option<&[u8]>); 0] = [];

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
-use super::uniform::{self, Subscriber};
-use crate::base::TopicId;
+use klog_assignment::uniform::{self, Subscriber};
+use klog_base::TopicId;
 
 pub type PartitionsById = BTreeMap<TopicId, BTreeSet<i32>>;
 

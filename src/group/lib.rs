@@ -19,17 +19,13 @@ mod offsets;
 #[cfg(test)]
 mod offsets_tests;
 mod pattern;
-pub mod protocol;
-#[cfg(test)]
-mod protocol_tests;
 mod records;
 mod share;
 pub mod streams;
-pub(crate) mod uniform;
 
 use bytestring::ByteString;
 
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 pub use assignor::{Assignor, AssignorMember, PartitionsById};
 pub use classic::{
@@ -41,6 +37,7 @@ pub use consumer::{
     ConsumerGroupSettings, ConsumerGroupState, ConsumerMemberDescription, Heartbeat,
     HeartbeatReply, MigrationPolicy, Topics, is_blank,
 };
+pub use klog_assignment::protocol;
 pub use offsets::{CommittedOffset, CommittedOffsets, Committer};
 pub use records::{ClassicGroupRecord, CoordinatorRecord, RecordError, StoredMember, stored};
 pub use share::{

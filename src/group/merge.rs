@@ -13,7 +13,7 @@ use super::consumer::ConsumerGroupRecord;
 use super::offsets::CommittedOffset;
 use super::records::CoordinatorRecord;
 use super::streams::StreamsGroupRecord;
-use crate::base::TopicPartition;
+use klog_base::TopicPartition;
 
 /// A record of a group, with its position and time.
 #[derive(Clone, Debug)]

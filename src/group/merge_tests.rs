@@ -1,6 +1,6 @@
 use super::merge::{GroupCopy, TimedRecord, merge};
 use super::{ClassicGroupRecord, CommittedOffset, ConsumerGroupRecord, CoordinatorRecord};
-use crate::base::TopicPartition;
+use klog_base::TopicPartition;
 
 const WEEK: i64 = 7 * 24 * 3_600_000;
 

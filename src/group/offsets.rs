@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use super::Group;
-use crate::base::{TopicId, TopicName, TopicPartition};
+use klog_base::{TopicId, TopicName, TopicPartition};
 
 /// A committed offset, with the fields that Kafka stores.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,7 +3,7 @@ use bytestring::ByteString;
 
 use super::classic::tests::{at, settings, stable};
 use super::*;
-use crate::base::{TopicId, TopicPartition};
+use klog_base::{TopicId, TopicPartition};
 
 fn partition(topic: &str, partition: i32) -> TopicPartition {
     TopicPartition::from_wire(topic, partition).unwrap()

@@ -10,8 +10,8 @@ use super::consumer::{self, ConsumerGroupRecord};
 use super::offsets::CommittedOffset;
 use super::share::{self, ShareGroupRecord};
 use super::streams::{self, StreamsGroupRecord};
-use crate::base::{Cursor, CursorError, TopicPartition};
-use crate::wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
+use klog_base::{Cursor, CursorError, TopicPartition};
+use klog_wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
 
 message! {
     OffsetCommitKey {
@@ -26,7 +26,7 @@ message! {
         metadata: ByteString, [0..];
         commit_timestamp: i64, [0..];
         expire_timestamp: i64, [1..=1], default -1, ignorable = true;
-        topic_id: crate::wire::Uuid, [4..], tag 0 [4..], ignorable = true;
+        topic_id: klog_wire::Uuid, [4..], tag 0 [4..], ignorable = true;
     }
 
     GroupMetadataKey {

@@ -25,7 +25,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::{Page, PageRequest, PageSource};
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The longest life of a connection. Monitoring systems ask at once and read the answer.
 const LIFETIME: Duration = Duration::from_secs(10);

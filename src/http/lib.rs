@@ -8,7 +8,6 @@
 //!
 //! `api.rs` serves the schema registry on the same kind of socket, with its own limits.
 
-#[cfg(feature = "schemas")]
 mod api;
 mod connection;
 
@@ -25,9 +24,8 @@ use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
-#[cfg(feature = "schemas")]
 pub use self::api::{Api, ApiRequest, BodyError};
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// The most open connections. A page takes milliseconds, so the oldest of 16 has a slow client.
 const CONNECTIONS: usize = 16;

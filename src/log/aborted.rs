@@ -7,9 +7,9 @@ use super::check::{Interrupt, Read};
 use super::error::ReadError;
 use super::index::AbortedTxn;
 use super::{Log, LogSlice};
-use crate::base::Offset;
-use crate::os::FileSlice;
-use crate::record::{BatchHeader, HEADER_LEN};
+use klog_base::Offset;
+use klog_os::FileSlice;
+use klog_record::{BatchHeader, HEADER_LEN};
 
 impl Log {
     /// The aborted transactions that overlap with `slice`, by first offset. `slice` begins with the

@@ -10,9 +10,9 @@ use super::producer::VerificationGuard;
 use super::producer::first_offset;
 use super::producer::snapshot;
 use super::segment::{BatchSummary, Segment};
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::config::TopicConfig;
-use crate::record::{Batch, Checked, HEADER_LEN, Stamp};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_config::TopicConfig;
+use klog_record::{Batch, Checked, HEADER_LEN, Stamp};
 
 /// Offsets that a batch was given.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,7 +35,7 @@ pub(super) struct Unwritten {
 impl Log {
     /// Appends a produced batch to the page cache, as the leader: the batch gets its offsets here.
     ///
-    /// The batch has passed [`validate_produced`](crate::record::validate_produced). A
+    /// The batch has passed [`validate_produced`](klog_record::validate_produced). A
     /// transactional batch is accepted only while its transaction is open; the first one goes
     /// through [`Log::begin_verification`]. A failed write is undone. If that fails too, the log
     /// goes offline.

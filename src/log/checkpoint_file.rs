@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::error::StorageError;
-use crate::base::{Offset, PartitionIndex, TopicName, TopicPartition};
-use crate::os::Disk;
+use klog_base::{Offset, PartitionIndex, TopicName, TopicPartition};
+use klog_os::Disk;
 
 pub type PartitionOffsets = BTreeMap<TopicPartition, Offset>;
 
@@ -124,7 +124,7 @@ fn text_of(lines: impl Iterator<Item = String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::os::Os;
+    use klog_os::Os;
 
     #[test]
     fn empty_checkpoint_file_counts_as_missing() {

@@ -10,7 +10,7 @@ use super::Log;
 use super::error::StorageError;
 use super::file_names::{PRODUCER_SNAPSHOT_SUFFIX, TMP_SUFFIX, path_in};
 use super::producer::snapshot;
-use crate::base::Offset;
+use klog_base::Offset;
 
 impl Log {
     /// Clean shutdown: makes the log, its indexes and a producer snapshot durable. The log accepts

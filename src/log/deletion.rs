@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::segment::LargestTimestamp;
-use crate::base::{Offset, ms_text, utc_time};
+use klog_base::{Offset, ms_text, utc_time};
 
 /// Why a segment was deleted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -3,8 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset, ProducerId, TopicId, repair_command};
-use crate::record::BatchError;
+use klog_base::{ErrorCode, LeaderEpoch, Offset, ProducerId, TopicId, repair_command};
+use klog_record::BatchError;
 
 /// A file operation that failed.
 #[derive(Debug, thiserror::Error)]

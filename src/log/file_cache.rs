@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use super::error::StorageError;
 use super::file_tail::FileWithTail;
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Open segment files. The least recently used is evicted first; a reader that still holds one
 /// keeps it open.
@@ -123,8 +123,8 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Millis;
-    use crate::os::sim::SimOs;
+    use klog_base::Millis;
+    use klog_os::sim::SimOs;
 
     #[test]
     fn file_stays_open_only_while_it_is_used() {

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 
-use crate::base::Millis;
-use crate::os::{DiskFile, Map};
+use klog_base::Millis;
+use klog_os::{DiskFile, Map};
 
 /// A longer write is not kept: sendfile sends it without a copy.
 const MAX_WRITE: usize = 16 << 10;
@@ -153,8 +153,8 @@ mod tests {
     use rand::{RngExt as _, SeedableRng as _};
 
     use super::*;
-    use crate::os::OpenMode;
-    use crate::os::sim::SimOs;
+    use klog_os::OpenMode;
+    use klog_os::sim::SimOs;
 
     fn file() -> FileWithTail {
         let disk = SimOs::new(1, Millis(0)).os().disk;

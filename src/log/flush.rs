@@ -11,8 +11,8 @@ use super::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
 use super::index::TxnIndexState;
 use super::truncation_count::SeenTruncations;
 use super::unsynced_names::NameSync;
-use crate::base::Offset;
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_base::Offset;
+use klog_os::{Disk, DiskFile, OpenMode};
 
 /// How far a log is durable once its file system is synced.
 #[derive(Debug)]

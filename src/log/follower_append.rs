@@ -11,8 +11,8 @@ use super::append::Unwritten;
 use super::error::{AppendError, StorageError};
 use super::producer::TxnMarker;
 use super::scan::FileBatch;
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::record::{Batch, BatchError, BatchHeader, Checksum, Prefix};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_record::{Batch, BatchError, BatchHeader, Checksum, Prefix};
 
 /// The result of [`Log::append_as_follower`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

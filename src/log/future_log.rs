@@ -8,7 +8,7 @@ use super::error::StorageError;
 use super::file_names::LEADER_EPOCH_CHECKPOINT;
 use super::tiering::BucketState;
 use super::truncation_count::SeenTruncations;
-use crate::base::{Millis, Offset};
+use klog_base::{Millis, Offset};
 
 impl Log {
     /// Tells later whether the log was truncated or replaced since this call. File ranges that were

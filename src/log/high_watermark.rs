@@ -5,7 +5,7 @@
 //! because records above it may still be replaced by those of a new leader.
 
 use super::Log;
-use crate::base::Offset;
+use klog_base::Offset;
 
 impl Log {
     /// All records below this offset are committed.

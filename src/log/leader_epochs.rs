@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use super::Log;
 use super::checkpoint_file::{self, Checkpoint};
 use super::error::StorageError;
-use crate::base::{LeaderEpoch, Offset};
-use crate::os::Disk;
+use klog_base::{LeaderEpoch, Offset};
+use klog_os::Disk;
 
 /// Reads a checkpoint without checking the order of its entries.
 pub fn read(

@@ -91,10 +91,10 @@ pub use segment_copy::{CopyError, SegmentCopy};
 pub use tiering::{BUCKET_MARK, Upload};
 pub use truncation_count::SeenTruncations;
 
-use crate::base::Millis;
-use crate::base::{Offset, TopicPartition};
-use crate::config::TopicConfig;
-use crate::os::{Disk, Os};
+use klog_base::Millis;
+use klog_base::{Offset, TopicPartition};
+use klog_config::TopicConfig;
+use klog_os::{Disk, Os};
 use dir::DirCheckpoints;
 use producer::{UnsettledMarkers, VerificationStates};
 use segment::Segment;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use super::checkpoint_file::{PartitionOffsets, write_offsets};
 use super::error::StorageError;
-use crate::base::{Offset, TopicPartition};
-use crate::os::Disk;
+use klog_base::{Offset, TopicPartition};
+use klog_os::Disk;
 
 /// A checkpoint file that this process writes.
 #[derive(Debug)]
@@ -99,9 +99,9 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::base::{Millis, PartitionIndex, TopicName};
-    use crate::log::checkpoint_file::read_offsets;
-    use crate::os::sim::{Faults, SimOs};
+    use klog_base::{Millis, PartitionIndex, TopicName};
+    use crate::checkpoint_file::read_offsets;
+    use klog_os::sim::{Faults, SimOs};
 
     #[test]
     fn offset_is_lowered_after_a_failed_write() {

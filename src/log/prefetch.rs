@@ -4,9 +4,9 @@
 //! partition.
 
 use super::Log;
-use crate::base::Offset;
-use crate::os::{FileSlice, READ_AHEAD};
-use crate::record::HEADER_LEN;
+use klog_base::Offset;
+use klog_os::{FileSlice, READ_AHEAD};
+use klog_record::HEADER_LEN;
 
 /// The last bytes written are assumed to be in the page cache.
 const RECENT: u64 = 8 << 20;
@@ -64,9 +64,9 @@ impl Log {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::RecoveryStart;
-    use crate::log::tests::{NOW, append, batch, config, open_with};
-    use crate::os::evict;
+    use crate::RecoveryStart;
+    use crate::tests::{NOW, append, batch, config, open_with};
+    use klog_os::sim::evict;
 
     #[test]
     fn uncached_range_needs_a_prefetch_until_loaded() {

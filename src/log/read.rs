@@ -7,9 +7,9 @@ use super::check::{Interrupt, Read};
 use super::error::{ReadError, StorageError};
 use super::scan::FileBatch;
 use super::segment::{Segment, TimestampOffset};
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::os::FileSlice;
-use crate::record::{Batch, BatchError, MAX_DECOMPRESSED_BYTES, TimestampType, records};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_os::FileSlice;
+use klog_record::{Batch, BatchError, MAX_DECOMPRESSED_BYTES, TimestampType, records};
 
 /// Whole batches, as ranges of segment files.
 #[derive(Clone, Debug, Default)]
@@ -276,7 +276,7 @@ impl Log {
 fn unreadable(
     path: &std::path::Path,
     found: &FileBatch,
-    error: crate::record::ReadRecordsError,
+    error: klog_record::ReadRecordsError,
 ) -> ReadError {
     let source = std::io::Error::new(std::io::ErrorKind::InvalidData, error);
     let action = if found.header.is_some() { "read records of" } else { "read" };

@@ -12,7 +12,7 @@ use super::file_names::{
     TXN_INDEX_SUFFIX, path_in,
 };
 use super::segment::{LargestTimestamp, Segment};
-use crate::base::{Millis, Offset, with_causes};
+use klog_base::{Millis, Offset, with_causes};
 
 impl Log {
     /// Deletes up to `most` segments that the topic's configuration no longer keeps.

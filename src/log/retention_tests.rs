@@ -2,14 +2,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::*;
-use crate::base::LeaderEpoch;
-use crate::config::TopicConfig;
-use crate::log::file_names::LEADER_EPOCH_CHECKPOINT;
-use crate::log::tests::{NOW, append, batch, config, partition};
-use crate::log::{Checkpoint, FileCache, RecoveryStart, read_epochs};
-use crate::os::sim::SimOs;
-use crate::os::{Clock, Os};
-use crate::record::Checked;
+use klog_base::LeaderEpoch;
+use klog_config::TopicConfig;
+use crate::file_names::LEADER_EPOCH_CHECKPOINT;
+use crate::tests::{NOW, append, batch, config, partition};
+use crate::{Checkpoint, FileCache, RecoveryStart, read_epochs};
+use klog_os::sim::SimOs;
+use klog_os::{Clock, Os};
+use klog_record::Checked;
 
 const SECOND: i64 = 1000;
 

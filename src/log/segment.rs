@@ -12,8 +12,8 @@ use super::index::{Index, OffsetEntry, TimeEntry};
 use super::index::{TxnIndexEntry, TxnIndexState};
 use super::scan::{FileBatch, HeaderScan};
 pub use super::timestamps::{BatchSummary, LargestTimestamp, TimestampOffset};
-use crate::base::Millis;
-use crate::os::{Disk, DiskFile, FileSlice};
+use klog_base::Millis;
+use klog_os::{Disk, DiskFile, FileSlice};
 
 /// A segment of a log.
 #[derive(Debug)]

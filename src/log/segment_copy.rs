@@ -19,8 +19,8 @@ use super::file_names::{LOG_SUFFIX, TMP_SUFFIX, path_in};
 use super::follower_append::{next_batch, range_of};
 use super::index::TxnIndexState;
 use super::truncation_count::SeenTruncations;
-use crate::base::{Millis, Offset};
-use crate::os::{Disk, DiskFile};
+use klog_base::{Millis, Offset};
+use klog_os::{Disk, DiskFile};
 
 /// A segment that is damaged again after so many repairs is on a bad disk.
 const MAX_REPAIRS: u32 = 3;

@@ -14,8 +14,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::*;
-use crate::base::{LeaderEpoch, Millis, PartitionIndex, TopicName};
-use crate::record::{
+use klog_base::{LeaderEpoch, Millis, PartitionIndex, TopicName};
+use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Checked, Limits, Scratch, validate_produced,
 };
 
@@ -85,10 +85,10 @@ fn values(log: &Log, from: i64, max_bytes: usize) -> Vec<(i64, Bytes)> {
     let slice = data(log.slice(Offset::new(from), log.end(), max_bytes, true));
     let mut out = Vec::new();
     for part in &slice.slices {
-        for batch in crate::record::split_batches(part.read().unwrap()) {
+        for batch in klog_record::split_batches(part.read().unwrap()) {
             let batch = batch.unwrap();
             batch.check_crc().unwrap();
-            for record in crate::record::records(&batch, 1 << 20).unwrap() {
+            for record in klog_record::records(&batch, 1 << 20).unwrap() {
                 let record = record.unwrap();
                 out.push((record.offset, record.value.unwrap()));
             }

@@ -16,8 +16,8 @@ use super::error::{ReadError, StorageError};
 use super::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
 use super::index::AbortedTxn;
 use super::producer::snapshot;
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::os::FileSlice;
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_os::FileSlice;
 
 /// An empty file in the folder of a log that has seen its manifest. A missing manifest is a failure
 /// then, and no reason to begin a new one.

@@ -1,6 +1,6 @@
 //! Times of batches and segments, with their offsets.
 
-use crate::base::Millis;
+use klog_base::Millis;
 
 /// The largest timestamp in a segment, and its offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

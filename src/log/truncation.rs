@@ -28,7 +28,7 @@ use super::file_names::{
 };
 use super::producer::{ProducerStates, UnsettledMarkers};
 use super::segment::Segment;
-use crate::base::{Millis, Offset, with_causes};
+use klog_base::{Millis, Offset, with_causes};
 
 impl Log {
     /// Removes all records at or above `end`, durably, and all that follows from them. A batch that

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::error::StorageError;
 use super::file_names::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
-use crate::os::{Disk, OpenMode};
+use klog_os::{Disk, OpenMode};
 
 /// Counts changes of file names in a folder. `synced` is the last change that is on disk.
 #[derive(Debug, Default)]

@@ -6,11 +6,11 @@ use super::command::{Answer, Refused, refuse};
 use super::records::security::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 use super::stored::StoredRecords;
 use super::{Image, MetadataRecord};
-use crate::auth::{
+use klog_auth::{
     Acl, AclFilter, AclIndex, Operation, PatternFilter, PatternType, Permission, Principal,
     ResourceType,
 };
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 /// The most ACLs that one change creates or deletes, as in Kafka.
 const MAX_CHANGES: usize = 10_000;
@@ -125,7 +125,7 @@ fn from_record(record: &AccessControlEntryRecord) -> Option<Acl> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auth::WILDCARD;
+    use klog_auth::WILDCARD;
 
     fn acl(name: &'static str, user: &str) -> Acl {
         Acl {

@@ -10,20 +10,20 @@ use super::{
     MetadataRecord, controllers, dir_assignments, elections, internal_topics, isr, quotas,
     reassignment, users,
 };
-use crate::base::Millis;
-use crate::wire::alter_client_quotas::{AlterClientQuotasRequest, AlterClientQuotasResponse};
-use crate::wire::alter_partition::{AlterPartitionRequest, AlterPartitionResponse};
-use crate::wire::alter_partition_reassignments::{
+use klog_base::Millis;
+use klog_wire::alter_client_quotas::{AlterClientQuotasRequest, AlterClientQuotasResponse};
+use klog_wire::alter_partition::{AlterPartitionRequest, AlterPartitionResponse};
+use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
 };
-use crate::wire::alter_user_scram_credentials::{
+use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
 };
-use crate::wire::assign_replicas_to_dirs::{
+use klog_wire::assign_replicas_to_dirs::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
 };
-use crate::wire::controller_registration::ControllerRegistrationRequest;
-use crate::wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
+use klog_wire::controller_registration::ControllerRegistrationRequest;
+use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
 
 /// The most elections in one change that nobody waits for.
 const MAX_ELECTIONS: usize = 1000;

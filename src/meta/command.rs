@@ -13,9 +13,9 @@ use super::records::cluster::ProducerIdsRecord;
 use super::topics::{self, MorePartitions, NewTopic};
 use super::trash::{TrashCommand, TrashTime};
 use super::{Image, MetadataRecord};
-use crate::auth::Acl;
-use crate::base::{ErrorCode, TopicId};
-use crate::config::BrokerConfig;
+use klog_auth::Acl;
+use klog_base::{ErrorCode, TopicId};
+use klog_config::BrokerConfig;
 
 /// A change to decide on. The command holds everything that the decision needs besides the
 /// [`Image`].

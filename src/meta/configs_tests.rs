@@ -1,7 +1,7 @@
 use super::*;
-use crate::base::TopicId;
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::{Command, DirLoad, NewTopic};
+use klog_base::TopicId;
+use crate::records::nodes::RegisterBrokerRecord;
+use crate::{Command, DirLoad, NewTopic};
 
 fn image() -> Image {
     let mut image = Image::default();
@@ -16,7 +16,7 @@ fn image() -> Image {
     let dirs =
         vec![DirLoad { id: TopicId::ZERO, is_full: false, is_cordoned: false, partitions: 0 }];
     let create = Command::CreateTopics { topics: vec![(topic, TopicId([1; 16]))], dirs };
-    let join = crate::meta::ClusterCommand::Join(Box::new(crate::meta::Joining::alone(broker)));
+    let join = crate::ClusterCommand::Join(Box::new(crate::Joining::alone(broker)));
     for command in [Command::Cluster(join), create] {
         let (_, records) = command.decide(&image).unwrap();
         records.iter().for_each(|record| image.replay(record).unwrap());

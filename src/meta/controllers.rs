@@ -5,8 +5,8 @@ use super::image::Image;
 use super::records::nodes::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
 };
-use crate::base::ErrorCode;
-use crate::wire::controller_registration::ControllerRegistrationRequest;
+use klog_base::ErrorCode;
+use klog_wire::controller_registration::ControllerRegistrationRequest;
 
 /// The metadata.version that introduced the record (3.7-IV0).
 const REGISTRATIONS: i16 = 15;

@@ -6,8 +6,8 @@ use super::image::{Image, Topic};
 use super::partitions;
 use super::registrations::{Change, LOST, change_partition, default_dir, may_lead, registered};
 use super::transition::{Rules, Transition};
-use crate::base::{ErrorCode, TopicId};
-use crate::wire::assign_replicas_to_dirs::{
+use klog_base::{ErrorCode, TopicId};
+use klog_wire::assign_replicas_to_dirs::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, DirectoryData, PartitionData,
     TopicData,
 };

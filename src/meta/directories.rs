@@ -5,7 +5,7 @@ use super::Image;
 use super::command::{Refused, refuse};
 use super::features::{CORDONED_DIRECTORIES, DIRECTORIES};
 use super::registrations::default_dir;
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 /// The log directory of a replica, as its broker reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

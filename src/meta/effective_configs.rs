@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{ConfigResource, Image};
-use crate::config::{BrokerConfig, ConsumerGroupConfig, ShareGroupConfig};
+use klog_config::{BrokerConfig, ConsumerGroupConfig, ShareGroupConfig};
 
 /// The broker's config, including the values set at run time.
 pub fn effective_config<'a>(config: &'a BrokerConfig, image: &Image) -> Cow<'a, BrokerConfig> {

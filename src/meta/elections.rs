@@ -9,8 +9,8 @@ use super::image::{Image, Topic};
 use super::records::topics::PartitionRecord;
 use super::registrations::{default_dir, may_lead};
 use super::transition::{Election, NO_LEADER, Rules, Transition, allows_unclean};
-use crate::base::ErrorCode;
-use crate::wire::elect_leaders::{
+use klog_base::ErrorCode;
+use klog_wire::elect_leaders::{
     ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult,
 };
 
@@ -48,7 +48,7 @@ pub(super) fn elect_leaders(
     };
     let results = match &request.topic_partitions {
         Some(topics) => {
-            let of_topic = |topic: &crate::wire::elect_leaders::TopicPartitions| {
+            let of_topic = |topic: &klog_wire::elect_leaders::TopicPartitions| {
                 let known = image.topic(&topic.topic).map(|known| &**known);
                 let results = topic.partitions.iter().map(|id| elect(known, *id)).collect();
                 result(topic.topic.clone(), results)

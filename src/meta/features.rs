@@ -8,7 +8,7 @@ use super::image::{Image, KRAFT_VERSION_FEATURE};
 use super::min_isr::{ELR_FEATURE, change_elr_level};
 use super::records::cluster::FeatureLevelRecord;
 use super::{FEATURES, METADATA_VERSION_FEATURE, MetadataRecord};
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// The levels that introduced new records or new fields. Lowering metadata.version below one of
 /// them would make stored records unreadable (Kafka's `MetadataVersion`).

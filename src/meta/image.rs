@@ -16,8 +16,8 @@ use super::{
     METADATA_VERSION, METADATA_VERSION_FEATURE, MetadataRecord, OLDEST_METADATA_VERSION, acls,
     partitions,
 };
-use crate::auth::AclIndex;
-use crate::base::{InvalidTopicName, TopicId, TopicName};
+use klog_auth::AclIndex;
+use klog_base::{InvalidTopicName, TopicId, TopicName};
 
 /// The feature whose level the quorum stores apart from the metadata (KIP-853).
 pub(super) const KRAFT_VERSION_FEATURE: &str = "kraft.version";

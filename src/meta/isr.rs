@@ -7,9 +7,9 @@ use super::partitions;
 use super::records::topics::PartitionRecord;
 use super::registrations::{default_dir, is_active, may_lead, registered};
 use super::transition::{Election, Rules, Transition};
-use crate::base::ErrorCode;
-use crate::wire::alter_partition::request::PartitionData as Wanted;
-use crate::wire::alter_partition::{
+use klog_base::ErrorCode;
+use klog_wire::alter_partition::request::PartitionData as Wanted;
+use klog_wire::alter_partition::{
     AlterPartitionRequest, AlterPartitionResponse, PartitionData, TopicData,
 };
 

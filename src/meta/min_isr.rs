@@ -7,7 +7,7 @@ use super::command::{Refused, refuse};
 use super::configs::ConfigScope;
 use super::image::{ConfigResource, Image, config_record};
 use super::records::topics::ClearElrRecord;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 pub(super) const MIN_ISR: &str = "min.insync.replicas";
 pub(super) const ELR_FEATURE: &str = "eligible.leader.replicas.version";
@@ -82,8 +82,8 @@ fn clear(topic: &str) -> MetadataRecord {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::FeatureChange;
-    use crate::meta::features::update_features;
+    use crate::FeatureChange;
+    use crate::features::update_features;
 
     /// A cluster that tracks eligible leaders, with `min.insync.replicas=2` in the controller's file.
     fn image() -> Image {
@@ -108,8 +108,8 @@ mod tests {
     /// Programs that know only AlterConfigs replace all configs at once.
     #[test]
     fn replaced_configs_keep_the_value() {
-        use crate::config::BrokerConfig;
-        use crate::meta::configs::{ConfigOp, alter_configs};
+        use klog_config::BrokerConfig;
+        use crate::configs::{ConfigOp, alter_configs};
         let (image, all) = (image(), ConfigScope::Broker(String::new()));
         let changes = [("log.retention.ms".to_owned(), ConfigOp::Set("5000000".into()))];
         let records = alter_configs(&image, &BrokerConfig::default(), &all, &changes, true);

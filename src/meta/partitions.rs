@@ -6,7 +6,7 @@ use bytes::Bytes;
 use super::image::{ReplayError, Topic};
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::transition::RECOVERING;
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 /// The leader in a [`PartitionChangeRecord`] that does not change it. −1: there is no leader.
 const SAME_LEADER: i32 = -2;

@@ -8,10 +8,10 @@ use bytestring::ByteString;
 use super::command::{Refused, refuse};
 use super::records::security::{ClientQuotaRecord, EntityData};
 use super::{Image, MetadataRecord};
-use crate::base::ErrorCode;
-use crate::base::shortened;
-use crate::quota::{QuotaEntity, QuotaKey, QuotaLimits};
-use crate::wire::alter_client_quotas::{
+use klog_base::ErrorCode;
+use klog_base::shortened;
+use klog_quota::{QuotaEntity, QuotaKey, QuotaLimits};
+use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, OpData, response,
 };
 
@@ -41,7 +41,7 @@ impl Image {
     }
 }
 
-fn entity(record: &ClientQuotaRecord) -> Result<QuotaEntity, crate::quota::InvalidEntity> {
+fn entity(record: &ClientQuotaRecord) -> Result<QuotaEntity, klog_quota::InvalidEntity> {
     QuotaEntity::parse(record.entity.iter().map(|it| (&it.entity_type, it.entity_name.as_ref())))
 }
 
@@ -96,7 +96,7 @@ pub(super) fn alter(
 
 fn parse(
     entity: &[alter_client_quotas::EntityData],
-) -> Result<QuotaEntity, crate::quota::InvalidEntity> {
+) -> Result<QuotaEntity, klog_quota::InvalidEntity> {
     QuotaEntity::parse(entity.iter().map(|it| (&it.entity_type, it.entity_name.as_ref())))
 }
 
@@ -164,7 +164,7 @@ fn check(entity: &QuotaEntity, key: &ByteString, value: f64) -> Result<(), Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::alter_client_quotas::EntryData;
+    use klog_wire::alter_client_quotas::EntryData;
 
     fn entry(
         entity: &[(&'static str, Option<&'static str>)],

@@ -8,8 +8,8 @@ use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::registrations::{default_dir, may_lead};
 use super::topics::check_replicas;
 use super::transition::{Election, Rules, Transition};
-use crate::base::ErrorCode;
-use crate::wire::alter_partition_reassignments::{
+use klog_base::ErrorCode;
+use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
     ReassignablePartitionResponse, ReassignableTopicResponse,
 };

@@ -10,7 +10,7 @@ use super::records::nodes::{
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::transition::{Election, Rules, Transition};
 use super::{METADATA_VERSION_FEATURE, MetadataRecord};
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 /// A log directory that no replica can have. Kafka reserves the first ids for such meanings.
 const fn reserved(number: u8) -> TopicId {

@@ -7,7 +7,7 @@ use super::cluster_command::ClusterCommand;
 use super::image::Image;
 use super::records::nodes::RegisterBrokerRecord;
 use super::registrations::{BrokerChange, is_active};
-use crate::wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
+use klog_wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
 
 /// The first bytes of the incarnation id of a broker that asks for probes of its machine. Any id is
 /// valid in Kafka's record, and each later controller finds it there.
@@ -159,8 +159,8 @@ fn change(broker: &RegisterBrokerRecord, change: BrokerChange) -> ClusterCommand
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::TopicId;
-    use crate::meta::records::topics::{PartitionRecord, TopicRecord};
+    use klog_base::TopicId;
+    use crate::records::topics::{PartitionRecord, TopicRecord};
 
     /// Two live brokers; the first one leads a partition.
     fn image() -> Image {

@@ -10,7 +10,7 @@ use super::records::security::{
     AccessControlEntryRecord, ClientQuotaRecord, DelegationTokenRecord, EntityData,
     UserScramCredentialRecord,
 };
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum StoredKey {

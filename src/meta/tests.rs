@@ -3,9 +3,9 @@ use super::records::nodes::RegisterBrokerRecord;
 use super::records::topics::PartitionChangeRecord;
 use super::registrations::{self, BrokerChange, take_leadership};
 use super::*;
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
-const NO_TRASH: TrashTime = TrashTime { now: crate::base::Millis(0), ms: 0 };
+const NO_TRASH: TrashTime = TrashTime { now: klog_base::Millis(0), ms: 0 };
 
 fn id(byte: u8) -> TopicId {
     TopicId([byte; 16])
@@ -376,7 +376,7 @@ fn unregistered_controller_is_removed() {
 
 #[test]
 fn feature_rises_only_to_what_all_nodes_support() {
-    use crate::wire::controller_registration::{ControllerRegistrationRequest, Feature};
+    use klog_wire::controller_registration::{ControllerRegistrationRequest, Feature};
     let mut image = image();
     let name = METADATA_VERSION_FEATURE;
     let to = |level| [FeatureChange { name: name.into(), level, may_downgrade: true }];

@@ -12,8 +12,8 @@ use super::configs::{ConfigChange, change_configs};
 use super::features::node_without;
 use super::image::{ConfigResource, Image, ResourceKind, Topic};
 use super::{CLAIMED_FEATURES, MetadataRecord};
-use crate::base::{ErrorCode, TopicId, TopicName};
-use crate::config::{BrokerConfig, BucketUrl, REMOTE_STORAGE_ENABLE};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_config::{BrokerConfig, BucketUrl, REMOTE_STORAGE_ENABLE};
 
 /// The feature that nodes with a bucket claim. It is never finalized.
 const FEATURE: &str = "klog.remote.version";

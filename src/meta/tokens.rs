@@ -7,8 +7,8 @@ use super::cluster_command::ClusterAnswer;
 use super::command::{Refused, refuse};
 use super::records::security::{DelegationTokenRecord, RemoveDelegationTokenRecord};
 use super::{Image, MetadataRecord};
-use crate::auth::Principal;
-use crate::base::{ErrorCode, Millis};
+use klog_auth::Principal;
+use klog_base::{ErrorCode, Millis};
 
 /// The first metadata.version with tokens (3.6-IV2).
 const OLDEST_VERSION: i16 = 14;

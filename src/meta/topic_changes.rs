@@ -6,7 +6,7 @@ use std::sync::Arc;
 use imbl::ordmap::DiffItem;
 
 use super::image::{Image, ResourceKind, Topic};
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 #[derive(Debug, Default, PartialEq)]
 pub struct TopicChanges {
@@ -59,10 +59,10 @@ impl Image {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::TopicId;
-    use crate::meta::records::cluster::ConfigRecord;
-    use crate::meta::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
-    use crate::meta::{ConfigResource, MetadataRecord};
+    use klog_base::TopicId;
+    use crate::records::cluster::ConfigRecord;
+    use crate::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
+    use crate::{ConfigResource, MetadataRecord};
 
     fn id(number: u16) -> TopicId {
         let mut id = [1; 16];

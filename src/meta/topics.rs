@@ -11,8 +11,8 @@ use super::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
 use super::registrations::is_active;
 use super::tiering;
 use super::trash::{self, TrashTime};
-use crate::base::{ErrorCode, TopicId, TopicName};
-use crate::config::{REMOTE_STORAGE_ENABLE, RESTORE_FROM};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_config::{REMOTE_STORAGE_ENABLE, RESTORE_FROM};
 
 /// The most partitions that one request may create, as in Kafka. More are a mistake or an attack.
 pub const MAX_NEW_PARTITIONS: i32 = 10_000;

@@ -8,7 +8,7 @@ use super::image::{ConfigResource, Image, Topic};
 use super::min_isr::{MIN_ISR, tracks_elr};
 use super::reassignment;
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 /// There is no leader.
 pub(super) const NO_LEADER: i32 = -1;

@@ -13,8 +13,8 @@ use super::image::{ConfigResource, Image, ResourceKind, Topic, config_record};
 use super::records::topics::{PartitionRecord, TopicRecord};
 use super::registrations::is_active;
 use super::tiering;
-use crate::base::{ErrorCode, Millis, TopicId, TopicName};
-use crate::config::{BrokerConfig, REMOTE_STORAGE_ENABLE};
+use klog_base::{ErrorCode, Millis, TopicId, TopicName};
+use klog_config::{BrokerConfig, REMOTE_STORAGE_ENABLE};
 
 /// The feature that nodes with a trash claim. It is never finalized.
 pub(super) const TRASH_FEATURE: &str = "klog.trash.version";

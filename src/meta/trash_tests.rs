@@ -1,8 +1,8 @@
 //! Deletes topics into the trash, and brings them back.
 
 use super::*;
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::{BROKER_FEATURES, CLAIMED_FEATURES, Command, MAX_CONFIG_BYTES};
+use crate::records::nodes::RegisterBrokerRecord;
+use crate::{BROKER_FEATURES, CLAIMED_FEATURES, Command, MAX_CONFIG_BYTES};
 
 const ID: TopicId = TopicId([7; 16]);
 

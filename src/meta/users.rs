@@ -6,10 +6,10 @@ use bytestring::ByteString;
 
 use super::records::security::{RemoveUserScramCredentialRecord, UserScramCredentialRecord};
 use super::{Image, MetadataRecord};
-use crate::auth::{SaslMechanism, ScramCredential};
-use crate::base::ErrorCode;
-use crate::wire::SecretBytes;
-use crate::wire::alter_user_scram_credentials::{
+use klog_auth::{SaslMechanism, ScramCredential};
+use klog_base::ErrorCode;
+use klog_wire::SecretBytes;
+use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
     AlterUserScramCredentialsResult, ScramCredentialUpsertion,
 };
@@ -125,7 +125,7 @@ fn set(it: &ScramCredentialUpsertion, mechanism: SaslMechanism) -> Result<Metada
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::alter_user_scram_credentials::ScramCredentialDeletion;
+    use klog_wire::alter_user_scram_credentials::ScramCredentialDeletion;
 
     fn upsertion(name: &str, mechanism: i8, iterations: i32) -> ScramCredentialUpsertion {
         ScramCredentialUpsertion {

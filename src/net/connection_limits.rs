@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 
-use crate::base::Counter;
+use klog_base::Counter;
 
 /// Counts connections and enforces their limits.
 #[derive(Debug)]

@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 
 use super::http_client::connect;
 use super::{HttpUrl, OAuthUrl, Tls};
-use crate::base::with_causes;
+use klog_base::with_causes;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time for a whole exchange.

@@ -17,7 +17,6 @@ mod connection_limits;
 mod file_descriptors;
 mod frame;
 mod http_client;
-#[cfg(feature = "s3")]
 mod http_pool;
 mod link;
 mod listener;
@@ -45,7 +44,6 @@ pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use http_client::{HttpAnswer, HttpError, HttpRequest};
-#[cfg(feature = "s3")]
 pub use http_pool::{HttpPool, PoolError};
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
@@ -71,8 +69,8 @@ pub use tls::{
     TlsSettings, TlsSource, TlsVersion,
 };
 
-use crate::auth::Principal;
-use crate::os::Chunk;
+use klog_auth::Principal;
+use klog_os::Chunk;
 
 /// An open connection. One task may read while another sends.
 #[derive(Debug)]

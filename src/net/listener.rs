@@ -13,7 +13,6 @@ use super::connection_limits::ConnectionLimits;
 use super::log_rate_limiter::LogRateLimiter;
 use super::tls::ListenerTls;
 use super::{Connection, Encryption};
-use crate::config::Listener as Address;
 
 /// Attempts to find a port that is free on all addresses of a host.
 const FREE_PORT_TRIES: usize = 20;
@@ -66,14 +65,16 @@ impl Listener {
     /// # Errors
     /// An address is in use, or the host has no address on this machine.
     pub fn bind(
-        address: &Address,
+        name: &str,
+        host: &str,
+        port: u16,
         tls: Option<&Arc<ListenerTls>>,
         backlog: i32,
         limits: &Arc<ConnectionLimits>,
     ) -> Result<Vec<Listener>, BindError> {
-        let failed = |source| BindError { address: address.address(), source };
-        let addresses = addresses(&address.host, address.port).map_err(failed)?;
-        let mut tries = if address.port == 0 { FREE_PORT_TRIES } else { 1 };
+        let failed = |source| BindError { address: klog_base::host_port(host, port), source };
+        let addresses = addresses(host, port).map_err(failed)?;
+        let mut tries = if port == 0 { FREE_PORT_TRIES } else { 1 };
         let sockets = loop {
             tries -= 1;
             match bind_all(&addresses, backlog) {
@@ -81,7 +82,7 @@ impl Listener {
                 bound => break bound?,
             }
         };
-        let name = ListenerName::new(&address.name);
+        let name = ListenerName::new(name);
         let listener = |socket| Listener {
             name: name.clone(),
             socket,

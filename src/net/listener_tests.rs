@@ -6,7 +6,7 @@ fn address(text: &str) -> SocketAddr {
 
 fn listen(host: &str, port: u16) -> Result<Vec<SocketAddr>, BindError> {
     let listeners =
-        Listener::bind(&Address::plaintext(host, port), None, 16, &ConnectionLimits::new(10, 10))?;
+        Listener::bind("PLAINTEXT", host, port, None, 16, &ConnectionLimits::new(10, 10))?;
     Ok(listeners.iter().map(|listener| listener.local_addr().unwrap()).collect())
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustls::{AlertDescription, CertificateError, PeerIncompatible};
 
-use crate::auth::{SaslError, SaslMechanism};
+use klog_auth::{SaslError, SaslMechanism};
 
 /// Why a connection could not be encrypted or authenticated: the cause within the `io::Error` of a
 /// [`ConnectionError`](super::ConnectionError).

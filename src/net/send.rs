@@ -9,7 +9,7 @@ use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
-use crate::os::{Chunk, FileSlice, READ_AHEAD};
+use klog_os::{Chunk, FileSlice, READ_AHEAD};
 
 /// The way to send file slices.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

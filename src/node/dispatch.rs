@@ -7,22 +7,22 @@ use std::time::Instant;
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use super::authorization::{Access, Guarded, guard};
+use super::authorization::{Access, Checked, guard};
 use super::node::Node;
 use super::served::{Listeners, Served};
-use super::{handlers, quirks};
-use crate::base::Cursor;
-use crate::meta::Image;
-use crate::server::reply::frame;
-use crate::server::{
+use super::quirks;
+use klog_base::{Cursor, ErrorCode};
+use klog_meta::Image;
+use klog_server::reply::frame;
+use klog_server::{
     Answer, Dispatched, Origin, Refusal, Reply, RequestQuota, Server, Service, time_polls,
 };
-use crate::wire::alter_configs::AlterConfigsRequest;
-use crate::wire::api_versions::ApiVersionsRequest;
-use crate::wire::envelope::EnvelopeRequest;
-use crate::wire::incremental_alter_configs::IncrementalAlterConfigsRequest;
-use crate::wire::produce::ProduceRequest;
-use crate::wire::{Request, RequestHeader, decode_client_id};
+use klog_wire::alter_configs::AlterConfigsRequest;
+use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
+use klog_wire::envelope::EnvelopeRequest;
+use klog_wire::incremental_alter_configs::IncrementalAlterConfigsRequest;
+use klog_wire::produce::ProduceRequest;
+use klog_wire::{EncodeError, Request, RequestHeader, decode_client_id};
 
 /// A request with its context.
 #[derive(Debug)]
@@ -39,6 +39,15 @@ pub struct Call<R> {
     pub quota: Option<Arc<RequestQuota>>,
     /// The metadata against which the client's rights were checked; `None` without an authorizer.
     pub checked_image: Option<Arc<Image>>,
+}
+
+/// The functions that serve one API.
+pub struct Handler<R: Request> {
+    /// How often the request repeats a resource whose description is much longer than its name.
+    pub repetitions: fn(&R) -> usize,
+    /// Takes out of the request what the client may not do.
+    pub authorize: fn(&mut R, &Access) -> Checked<R::Response>,
+    pub handle: fn(Call<R>) -> Reply<R::Response>,
 }
 
 /// The largest request without records. 100,000 partitions take half of it. Decoded lists may take
@@ -70,8 +79,8 @@ impl Service for Node {
     }
 }
 
-fn api_name(key: i16) -> String {
-    Served::find(key)
+fn api_name(node: &Node, key: i16) -> String {
+    Served::find(node.apis, key)
         .map_or_else(|| format!("API {key}"), |it| format!("{} (API {key})", it.api.name))
 }
 
@@ -86,14 +95,14 @@ fn dispatch(node: &Arc<Node>, origin: Origin, bytes: Bytes) -> Result<Dispatched
         _ => MAX_BYTES_WITHOUT_RECORDS,
     };
     if size > limit {
-        return Err(Refusal::TooLarge { api: api_name(key), size, limit });
+        return Err(Refusal::TooLarge { api: api_name(node, key), size, limit });
     }
     let not_served = || {
         let client_id = decode_client_id(false, &mut Cursor::new(input.rest().clone()));
         let client_id = client_id.ok().flatten().unwrap_or_default();
-        Refusal::NotServed { api: api_name(key), version, client_id }
+        Refusal::NotServed { api: api_name(node, key), version, client_id }
     };
-    let served = Served::find(key).ok_or_else(not_served)?;
+    let served = Served::find(node.apis, key).ok_or_else(not_served)?;
     // The controller would not know how the client has logged in.
     let is_refused = || TOKEN_APIS.contains(&key) && !origin.may_use_tokens();
     let is_forwarded = served.is_forwarded() && node.forwards_to_controller();
@@ -117,10 +126,22 @@ fn dispatch(node: &Arc<Node>, origin: Origin, bytes: Bytes) -> Result<Dispatched
     match is_here && (served.min..=served.max).contains(&version) {
         true => (served.handle)(node, origin, header, input.rest().clone()),
         false if key == ApiVersionsRequest::API.key => {
-            Ok(handlers::api_versions::unsupported(served, header.correlation_id)?)
+            Ok(unsupported_api_versions(served, header.correlation_id)?)
         }
         false => Err(not_served()),
     }
+}
+
+/// The response to an unknown version of ApiVersions: v0, with the range that the client can retry
+/// (KIP-511).
+fn unsupported_api_versions(own: &Served, correlation_id: i32) -> Result<Dispatched, EncodeError> {
+    let (api_key, min_version, max_version) = (own.api.key, own.advertised_min, own.max);
+    let response = ApiVersionsResponse {
+        error_code: ErrorCode::UnsupportedVersion.to_wire(),
+        api_keys: vec![ApiVersion { api_key, min_version, max_version, ..Default::default() }],
+        ..Default::default()
+    };
+    Ok(Dispatched::Ready(frame::<ApiVersionsRequest>(&response.into(), 0, correlation_id)?))
 }
 
 fn changes_log_levels(header: &RequestHeader, rest: &Bytes) -> bool {
@@ -149,12 +170,16 @@ fn decode<R: Request>(version: i16, rest: &Bytes) -> Option<R> {
     R::decode(version, input.rest().clone()).ok()
 }
 
-pub(super) fn handle<R: Guarded + 'static>(
+/// Decodes the `rest` of a frame, serves the request, and encodes the response.
+///
+/// # Errors
+/// The reason to close the connection.
+pub fn handle<R: Request + 'static>(
     node: &Arc<Node>,
     origin: Origin,
     header: RequestHeader,
     rest: Bytes,
-    handler: impl FnOnce(Call<R>) -> Reply<R::Response>,
+    handler: Handler<R>,
 ) -> Result<Dispatched, Refusal>
 where
     R::Response: Send,
@@ -165,7 +190,7 @@ where
     let client_id = decode_client_id(R::API.flexible(version), &mut input)?;
     let body = quirks::normalize_request(header.api_key, version, input.rest().clone());
     let request = R::decode(version, body)?;
-    let count = request.repetitions();
+    let count = (handler.repetitions)(&request);
     if count > MAX_REPETITIONS {
         return Err(Refusal::Repetitive { api: R::API.name, count, limit: MAX_REPETITIONS });
     }
@@ -190,8 +215,8 @@ where
         checked_image: None,
     };
     let reply = match access {
-        Some(access) => guard(&access, call, handler),
-        None => handler(call),
+        Some(access) => guard(&access, call, &handler),
+        None => (handler.handle)(call),
     };
     if let Some((quota, start)) = quota.as_ref().zip(start) {
         quota.count_reply(&reply, start.elapsed());

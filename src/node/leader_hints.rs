@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
-use crate::api::node::Node;
-use crate::base::TopicId;
-use crate::meta::Image;
-use crate::net::ListenerName;
-use crate::server::endpoints::endpoint;
+use crate::Node;
+use klog_base::TopicId;
+use klog_meta::Image;
+use klog_net::ListenerName;
+use klog_server::endpoints::endpoint;
 
 /// A leader's address, for the clients of a listener.
 #[derive(Clone, Debug)]

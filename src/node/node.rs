@@ -4,25 +4,29 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::authorization::Authorizer;
-use crate::base::{ErrorCode, TopicId};
-use crate::cluster::Cluster;
-use crate::controller::Controller;
-use crate::coordinator::{
+use super::served::Served;
+use klog_base::{ErrorCode, TopicId};
+use klog_cluster::Cluster;
+use klog_controller::Controller;
+use klog_coordinator::{
     CoordinatorTopic, GroupCoordinator, Loader, MarkerWriter, ProducerIds, ShareLeader,
     StateClient, TransactionCoordinator,
 };
-use crate::meta::{Command, NewTopic, effective_config, topic_defaults};
-use crate::partition::{RoleChange, Storage};
-use crate::quorum::SubmitError;
-use crate::replica::Transition;
-use crate::server::{Loggers, Server};
-use crate::telemetry::Telemetry;
+use klog_meta::{Command, NewTopic, effective_config, topic_defaults};
+use klog_partition::{RoleChange, Storage};
+use klog_quorum::SubmitError;
+use klog_replica::Transition;
+use klog_net::Listener;
+use klog_server::{Loggers, Server, serve_listener};
+use klog_telemetry::Telemetry;
 
 /// The parts of a node that handlers use. Config, metadata and partitions are those of `storage`.
 #[derive(Debug)]
 pub struct Node {
     pub storage: Arc<Storage>,
     pub server: Server,
+    /// The table of APIs.
+    pub apis: &'static [Served],
     pub cluster_id: String,
     /// `None`: everyone may do everything.
     pub authorizer: Option<Authorizer>,
@@ -55,6 +59,7 @@ impl Node {
     pub fn new(
         storage: Arc<Storage>,
         server: Server,
+        apis: &'static [Served],
         (cluster, controller): (Option<Cluster>, Option<Arc<Controller>>),
         cluster_id: String,
         loggers: Loggers,
@@ -84,6 +89,7 @@ impl Node {
             share_states,
             storage,
             server,
+            apis,
             cluster_id,
             cluster,
             controller,
@@ -92,6 +98,12 @@ impl Node {
             producer_ids,
             loggers,
         })
+    }
+
+    /// Serves the connections of a listener until the server closes. The generic loop of a
+    /// connection is compiled here, so it is optimised in every build.
+    pub fn serve(self: &Arc<Node>, listener: Arc<Listener>) {
+        serve_listener(self, listener);
     }
 
     /// This node as the active controller of other nodes, if it is.

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::base::ErrorCode;
-use crate::partition::{Partition, Slot, TopicLogs};
-use crate::replica::check_epoch;
+use klog_base::ErrorCode;
+use klog_partition::{Partition, Slot, TopicLogs};
+use klog_replica::check_epoch;
 
 /// Finds a partition of a topic. Returns `unknown` if there is no such topic.
 pub fn find(

@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 
-use crate::wire::Request;
-use crate::wire::metadata::MetadataRequest;
+use klog_wire::Request;
+use klog_wire::metadata::MetadataRequest;
 
 /// Rewrites a request's body to the form that the protocol defines, if a client is known to send it
 /// in another.

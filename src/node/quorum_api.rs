@@ -1,11 +1,11 @@
-//! The APIs between the nodes of the quorum. [`crate::raft`] answers them; Fetch and FetchSnapshot also
+//! The APIs between the nodes of the quorum. [`klog_raft`] answers them; Fetch and FetchSnapshot also
 //! serve the brokers that read the metadata log. A connection has one request at a time.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::raft::{Fetch, FetchSnapshot, QuorumApi, Request};
-use crate::server::Reply;
-use crate::wire::fetch::{FetchRequest, FetchResponse};
+use crate::Call;
+use klog_base::ErrorCode;
+use klog_raft::{Fetch, FetchSnapshot, QuorumApi, Request};
+use klog_server::Reply;
+use klog_wire::fetch::{FetchRequest, FetchResponse};
 
 /// The longest wait of a Fetch, and the most records in a response.
 const MAX_WAIT_MS: i64 = 10_000;

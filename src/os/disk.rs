@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::lock::{FolderLock, LockError};
-use crate::base::Millis;
+use klog_base::Millis;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OpenMode {

@@ -20,12 +20,10 @@ use std::time::Instant;
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
 pub use real::RealDisk;
-#[cfg(test)]
-pub use slice::tests::evict;
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
 pub use tasks::Tasks;
 
-use crate::base::Millis;
+use klog_base::Millis;
 
 pub trait Clock: Send + Sync + std::fmt::Debug {
     /// Wall-clock time.

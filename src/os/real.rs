@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use super::disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 use super::lock::{self, FolderLock, LockError};
 use super::{Clock, Entropy};
-use crate::base::Millis;
+use klog_base::Millis;
 
 #[derive(Clone, Copy, Debug)]
 pub struct RealDisk;

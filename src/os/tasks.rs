@@ -1,8 +1,10 @@
 //! The background tasks of a node. They end together, and the node can wait for their end.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -16,6 +18,11 @@ pub struct Tasks {
 impl Tasks {
     /// Runs a task until it ends or the node stops. It may be dropped at any `.await`.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_boxed(Box::pin(task));
+    }
+
+    /// tokio's code for a task is compiled once for each type of future.
+    fn spawn_boxed(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
         self.running.spawn(self.stopping.clone().run_until_cancelled_owned(task));
     }
 
@@ -25,8 +32,25 @@ impl Tasks {
         &self,
         work: W,
     ) -> impl Future<Output = Option<T>> + use<T, W> {
+        let result = Arc::new(Mutex::new(None));
+        let slot = result.clone();
+        let task = self.spawn_blocking(Box::new(move || {
+            let value = work();
+            *slot.lock() = Some(value);
+        }));
+        async move {
+            task.await;
+            result.lock().take()
+        }
+    }
+
+    fn spawn_blocking(&self, work: Box<dyn FnOnce() + Send>) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         let task = self.running.spawn_blocking(work);
-        async { task.await.inspect_err(|error| tracing::error!(%error, "bug: a task failed")).ok() }
+        Box::pin(async {
+            if let Err(error) = task.await {
+                tracing::error!(%error, "bug: a task failed");
+            }
+        })
     }
 
     /// Runs `work` on the blocking pool again and again, each time after a pause.

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use super::local::Partition;
 use super::retention;
 use super::storage::Storage;
-use crate::base::{TopicPartition, with_causes};
-use crate::log::{
+use klog_base::{TopicPartition, with_causes};
+use klog_log::{
     CleanError, CleanLimits, DirtyRange, KeyOffsets, Read, ReadError, Replacement, StorageError,
 };
 

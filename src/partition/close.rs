@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::local::Partition;
 use super::storage::Storage;
 use super::upkeep::SYNC_WHOLE_DIR_AT;
-use crate::base::with_causes;
-use crate::config::Topology;
-use crate::log::{Log, LogDir, StorageError};
-use crate::quorum::ControllerStore;
+use klog_base::with_causes;
+use klog_config::Topology;
+use klog_log::{Log, LogDir, StorageError};
+use klog_quorum::ControllerStore;
 
 /// Closes all logs and the metadata store. Blocking.
 ///

@@ -6,8 +6,8 @@ use std::collections::BinaryHeap;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use crate::base::Offset;
-use crate::replica::AppendError;
+use klog_base::Offset;
+use klog_replica::AppendError;
 
 type Outcome = Result<(), AppendError>;
 

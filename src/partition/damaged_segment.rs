@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use super::local::Partition;
-use crate::log::{ReadError, SegmentCheck};
+use klog_log::{ReadError, SegmentCheck};
 
 /// The longest wait of a read for the repair. Afterwards the partition is offline until the repair
 /// succeeds.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::parked_fetches::Waiter;
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 /// A partition in a fetch: named by topic name up to v12, by topic id from v13 on.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]

@@ -12,8 +12,8 @@ use super::fetch_plan::{
     FetchPlan, FetchPosition, PartitionKey, PlannedPartition, ReportedOffsets,
 };
 use super::parked_fetches::Waiter;
-use crate::base::ErrorCode;
-use crate::os::Os;
+use klog_base::ErrorCode;
+use klog_os::Os;
 
 /// A partition of a session.
 #[derive(Debug)]

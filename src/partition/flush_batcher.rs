@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use tokio::sync::Notify;
 
-use crate::base::Offset;
+use klog_base::Offset;
 
 /// The durable end of a log, and the requests that wait for more.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::task::{Context, Poll, Waker};
 
 use super::FlushBatcher;
-use crate::base::Offset;
+use klog_base::Offset;
 
 /// Counts the requested flushes; the test runs them.
 #[derive(Default)]

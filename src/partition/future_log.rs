@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 
-use crate::base::{Offset, TopicId};
-use crate::log::{Log, LogDir};
-use crate::replica::FutureReplica;
+use klog_base::{Offset, TopicId};
+use klog_log::{Log, LogDir};
+use klog_replica::FutureReplica;
 
 /// The copy of a partition's log in another log directory.
 #[derive(Debug)]

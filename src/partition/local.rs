@@ -14,9 +14,9 @@ use super::flush_batcher::FlushBatcher;
 use super::future_log::FutureLog;
 use super::parked_fetches::{ParkedFetches, Waiter, WakeOn};
 use super::tiering::Tier;
-use crate::base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
-use crate::log::{self, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
-use crate::replica::{AppendError, Assignment, Replica, Role, Transition};
+use klog_base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
+use klog_log::{self as log, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
+use klog_replica::{AppendError, Assignment, Replica, Role, Transition};
 
 /// A partition with a replica on this broker.
 #[derive(Debug)]

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use super::*;
-use crate::base::{Millis, PartitionIndex, TopicName};
-use crate::config::TopicConfig;
-use crate::log::FileCache;
-use crate::os::Os;
-use crate::record::{Batch, BatchBuilder, BatchOptions, Checked};
+use klog_base::{Millis, PartitionIndex, TopicName};
+use klog_config::TopicConfig;
+use klog_log::FileCache;
+use klog_os::Os;
+use klog_record::{Batch, BatchBuilder, BatchOptions, Checked};
 
 pub fn append_one(log: &mut Log) {
     let mut batch = BatchBuilder::new(BatchOptions::default());

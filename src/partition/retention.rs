@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::local::Partition;
 use super::storage::Storage;
-use crate::base::{Millis, Offset, TopicName, TopicPartition, with_causes};
-use crate::config::TopicConfig;
-use crate::log::{Deletion, StorageError};
+use klog_base::{Millis, Offset, TopicName, TopicPartition, with_causes};
+use klog_config::TopicConfig;
+use klog_log::{Deletion, StorageError};
 
 /// The most log lines per round for single partitions, and again for topics.
 const LINES: usize = 50;

@@ -10,11 +10,11 @@ use super::dir_moves::MoveLimits;
 use super::fetch_sessions::FetchSessions;
 use super::partitions::Partitions;
 use super::tiering::Tiering;
-use crate::base::Millis;
-use crate::config::BrokerConfig;
-use crate::meta::{Image, effective_config};
-use crate::os::{Os, Tasks};
-use crate::quorum::MetadataStore;
+use klog_base::Millis;
+use klog_config::BrokerConfig;
+use klog_meta::{Image, effective_config};
+use klog_os::{Os, Tasks};
+use klog_quorum::MetadataStore;
 
 #[derive(Debug)]
 pub struct Storage {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::local::Partition;
-use crate::base::{LeaderEpoch, Offset};
-use crate::replica::AppendError;
+use klog_base::{LeaderEpoch, Offset};
+use klog_replica::AppendError;
 
 /// Records that are not on disk although `flush.messages` asks for it, or not on all in-sync
 /// replicas.

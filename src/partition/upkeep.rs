@@ -8,9 +8,9 @@ use parking_lot::Mutex;
 use super::local::Partition;
 use super::storage::Storage;
 use super::{cleaner, retention, scrub};
-use crate::base::{Millis, millis, with_causes};
-use crate::config::TopicConfig;
-use crate::log::LogDir;
+use klog_base::{Millis, millis, with_causes};
+use klog_config::TopicConfig;
+use klog_log::LogDir;
 
 /// Interval of looking for records that have waited for `flush.ms`.
 const FLUSH_TICK: Duration = Duration::from_millis(100);
@@ -148,8 +148,8 @@ fn refill_reserves(storage: &Storage) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::TopicConfig;
-    use crate::partition::local::tests::{append_one, open};
+    use klog_config::TopicConfig;
+    use crate::local::tests::{append_one, open};
 
     #[test]
     fn partition_is_listed_once_between_flushes() {

@@ -9,17 +9,17 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::base::{Cursor, TopicId};
-use crate::wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
-use crate::wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
-use crate::wire::metadata::{
+use klog_base::{Cursor, TopicId};
+use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
+use klog_wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
+use klog_wire::metadata::{
     MetadataRequest, MetadataResponse, MetadataResponseBroker, MetadataResponsePartition,
     MetadataResponseTopic,
 };
-use crate::wire::produce::{
+use klog_wire::produce::{
     PartitionProduceResponse, ProduceRequest, ProduceResponse, TopicProduceResponse,
 };
-use crate::wire::{Api, Encoder, Request, RequestHeader, decode_client_id, encode_response_header};
+use klog_wire::{Api, Encoder, Request, RequestHeader, decode_client_id, encode_response_header};
 
 /// Bytes requested by one read.
 const READ: usize = 256 << 10;
@@ -215,9 +215,9 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::base::TopicName;
-    use crate::client::{Client, ClientConfig, ProducerConfig};
-    use crate::perf::{Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
+    use klog_base::TopicName;
+    use klog_client::{Client, ClientConfig, ProducerConfig};
+    use crate::{Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
 
     #[tokio::test]
     async fn ack_server_acknowledges_all_records() {

@@ -13,8 +13,8 @@ use super::failure::Failure;
 use super::meter::Meter;
 use super::run::Run;
 use super::schedule::RunLength;
-use crate::base::TopicName;
-use crate::client::{
+use klog_base::TopicName;
+use klog_client::{
     Acknowledgement, Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, GroupConsumer,
     GroupEvent, OffsetSpec, ShareConfig, ShareConsumer, StartAt, Subscription,
 };

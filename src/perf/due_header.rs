@@ -7,7 +7,7 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use bytestring::ByteString;
 
 use super::clock::Clock;
-use crate::client::ConsumedRecord;
+use klog_client::ConsumedRecord;
 
 const NAME: &str = "klog-perf";
 

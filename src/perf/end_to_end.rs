@@ -11,8 +11,8 @@ use super::failure::Failure;
 use super::meter::Meter;
 use super::produce::{self, ProduceLoad};
 use super::run::Run;
-use crate::base::TopicName;
-use crate::client::{Client, ClientError, ConsumedRecord, Consumer, ConsumerConfig, StartAt};
+use klog_base::TopicName;
+use klog_client::{Client, ClientError, ConsumedRecord, Consumer, ConsumerConfig, StartAt};
 
 /// How long a poll waits for records. Each consumer checks after a poll whether it is done.
 const POLL_TIMEOUT: Duration = Duration::from_millis(20);

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use crate::client::{ClientError, ConsumeError, GroupError, ProduceError, TransactionError};
+use klog_client::{ClientError, ConsumeError, GroupError, ProduceError, TransactionError};
 
 /// Why a run ended early, or a record failed.
 #[derive(Debug, thiserror::Error)]

@@ -6,7 +6,7 @@ use std::time::Instant;
 use super::clock::Clock;
 use super::failure::kind;
 use super::meter::{Counts, Meter};
-use crate::client::Delivery;
+use klog_client::Delivery;
 
 /// One queue per partition: a partition completes its records in order, and a slow partition must
 /// not hide the progress of others.

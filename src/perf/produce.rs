@@ -14,8 +14,8 @@ use super::payload::{Payload, Values};
 use super::run::Run;
 use super::schedule::{RunLength, Schedule, share};
 use super::sender::{AnyProducer, CHECK_INTERVAL, Recorder, Sender};
-use crate::base::TopicName;
-use crate::client::{Client, ProducerConfig, ProducerRecord};
+use klog_base::TopicName;
+use klog_client::{Client, ProducerConfig, ProducerRecord};
 
 /// How many late records a producer with a fixed rate sends before it yields the thread.
 const RECORDS_PER_TURN: u64 = 64;

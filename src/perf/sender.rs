@@ -11,7 +11,7 @@ use super::end_to_end::ActiveProducer;
 use super::failure::{Failure, kind, transaction_kind};
 use super::in_flight::InFlight;
 use super::meter::Meter;
-use crate::client::{
+use klog_client::{
     Client, ErrorClass, ProduceError, Producer, ProducerConfig, ProducerRecord, TransactionError,
     TransactionalProducer,
 };

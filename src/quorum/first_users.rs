@@ -5,11 +5,11 @@ use std::path::Path;
 
 use super::snapshot::{self, Content};
 use super::start_error::StartError;
-use crate::log::StorageError;
-use crate::log::file_names::{BOOTSTRAP_CHECKPOINT, META_PROPERTIES};
-use crate::meta::records::security::UserScramCredentialRecord;
-use crate::meta::{METADATA_VERSION, MetadataRecord};
-use crate::os::Os;
+use klog_log::StorageError;
+use klog_log::file_names::{BOOTSTRAP_CHECKPOINT, META_PROPERTIES};
+use klog_meta::records::security::UserScramCredentialRecord;
+use klog_meta::{METADATA_VERSION, MetadataRecord};
+use klog_os::Os;
 
 /// The reason why no user was written.
 #[derive(Debug, thiserror::Error)]

@@ -4,12 +4,12 @@
 use std::path::{Path, PathBuf};
 
 use super::snapshot::{self, Content, SnapshotId};
-use crate::base::{BrokerId, Millis, TopicId};
-use crate::log::{MetaProperties, StorageError, write_meta_properties};
-use crate::meta::{METADATA_VERSION, MetadataRecord};
-use crate::os::Os;
-use crate::raft::{Endpoints, KRAFT_VERSIONS};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::{BrokerId, Millis, TopicId};
+use klog_log::{MetaProperties, StorageError, write_meta_properties};
+use klog_meta::{METADATA_VERSION, MetadataRecord};
+use klog_os::Os;
+use klog_raft::{Endpoints, KRAFT_VERSIONS};
+use klog_record::control::{ControlRecord, Voter};
 
 /// The snapshot before the first record of the log.
 const FIRST: SnapshotId = SnapshotId { end_offset: 0, epoch: 0 };

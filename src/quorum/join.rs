@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use bytestring::ByteString;
 
-use crate::base::TopicId;
-use crate::config::Listener as Address;
-use crate::meta::{CLAIMED_FEATURES, RESERVATION_RACK};
-use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
-use crate::os::Os;
-use crate::wire::broker_registration::{BrokerRegistrationRequest, Listener};
-use crate::wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
-use crate::wire::describe_quorum::{DescribeQuorumRequest, request};
-use crate::wire::unregister_broker::UnregisterBrokerRequest;
+use klog_base::TopicId;
+use klog_config::Listener as Address;
+use klog_meta::{CLAIMED_FEATURES, RESERVATION_RACK};
+use klog_net::{ConnectionError, ConnectionSettings, RequestConnection};
+use klog_os::Os;
+use klog_wire::broker_registration::{BrokerRegistrationRequest, Listener};
+use klog_wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
+use klog_wire::describe_quorum::{DescribeQuorumRequest, request};
+use klog_wire::unregister_broker::UnregisterBrokerRequest;
 
 use super::{CONTROLLERS, METADATA_TOPIC};
 

@@ -41,8 +41,8 @@ pub use start_error::StartError;
 pub use survey::{CONTROLLERS, Heard, survey};
 pub use survivor::{Survivor, SurvivorError};
 
-use crate::base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
-use crate::meta::{Answer, Command, Image, Refused};
+use klog_base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_meta::{Answer, Command, Image, Refused};
 use published::Published;
 
 /// The future answer to a submitted command.

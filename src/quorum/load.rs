@@ -5,11 +5,11 @@
 use super::metadata_log::MetadataLog;
 use super::snapshot::{self, SnapshotId};
 use super::start_error::StartError;
-use crate::base::Offset;
-use crate::log::{LogDir, StorageError, file_names};
-use crate::meta::{Image, METADATA_VERSION_FEATURE, MetadataRecord, cluster_min_isr};
-use crate::raft::{LogSummary, VoterHistory};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::Offset;
+use klog_log::{LogDir, StorageError, file_names};
+use klog_meta::{Image, METADATA_VERSION_FEATURE, MetadataRecord, cluster_min_isr};
+use klog_raft::{LogSummary, VoterHistory};
+use klog_record::control::{ControlRecord, Voter};
 
 pub struct Loaded {
     pub log: LogSummary,
@@ -175,8 +175,8 @@ pub fn in_batches(records: Vec<MetadataRecord>) -> Vec<Vec<MetadataRecord>> {
 }
 
 fn formatting(image: &Image, formatted: &[MetadataRecord]) -> Vec<MetadataRecord> {
-    use crate::meta::FEATURES;
-    use crate::meta::records::cluster::FeatureLevelRecord;
+    use klog_meta::FEATURES;
+    use klog_meta::records::cluster::FeatureLevelRecord;
     // Kafka's controllers begin a cluster in several batches.
     let aborted =
         image.has_transaction().then(|| MetadataRecord::AbortTransaction(Default::default()));

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::metadata_partition;
-use crate::base::Offset;
-use crate::log::StorageError;
-use crate::log::file_names::{LOG_SUFFIX, METADATA_COMMITTED, METADATA_SNAPSHOT_SUFFIX, REJOINING};
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_base::Offset;
+use klog_log::StorageError;
+use klog_log::file_names::{LOG_SUFFIX, METADATA_COMMITTED, METADATA_SNAPSHOT_SUFFIX, REJOINING};
+use klog_os::{Disk, DiskFile, OpenMode};
 
 pub struct Memory {
     disk: Arc<dyn Disk>,

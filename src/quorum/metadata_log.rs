@@ -8,15 +8,15 @@ use bytes::Bytes;
 use super::metadata_partition;
 use super::snapshot::{self, Content, SnapshotId};
 use super::start_error::StartError;
-use crate::base::{LeaderEpoch, Millis, Offset, TopicId};
-use crate::config::TopicConfig;
-use crate::log::{AppendError, Log, LogDir, SpaceReserve, StorageError, file_names};
-use crate::meta::{Image, MetadataRecord, remove_newer_fields};
-use crate::os::{Disk, Os};
-use crate::quorum::replay::summarize;
-use crate::raft::{AppendedBatch, ElectionState, LogEnd};
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, BatchBuilder, BatchOptions, Checked, split_fetched};
+use klog_base::{LeaderEpoch, Millis, Offset, TopicId};
+use klog_config::TopicConfig;
+use klog_log::{AppendError, Log, LogDir, SpaceReserve, StorageError, file_names};
+use klog_meta::{Image, MetadataRecord, remove_newer_fields};
+use klog_os::{Disk, Os};
+use crate::replay::summarize;
+use klog_raft::{AppendedBatch, ElectionState, LogEnd};
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, BatchBuilder, BatchOptions, Checked, split_fetched};
 
 /// The most bytes to read at once.
 const READ_BYTES: usize = 4 << 20;

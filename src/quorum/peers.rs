@@ -7,22 +7,22 @@ use std::sync::Arc;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use crate::base::host_port;
-use crate::net::{
+use klog_base::host_port;
+use klog_net::{
     ConnectionError, ConnectionSettings, Link, RequestConnection, SUSPECT_AFTER, is_machine_gone,
 };
-use crate::raft::{
+use klog_raft::{
     Address, Body, Failure, QuorumApi, QuorumIdentity, Request, RequestId, Response, Vote,
 };
-use crate::wire::add_raft_voter::AddRaftVoterRequest;
-use crate::wire::api_versions::ApiVersionsRequest;
-use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;
-use crate::wire::end_quorum_epoch::EndQuorumEpochRequest;
-use crate::wire::fetch::FetchRequest;
-use crate::wire::fetch_snapshot::FetchSnapshotRequest;
-use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
-use crate::wire::update_raft_voter::UpdateRaftVoterRequest;
-use crate::wire::vote::VoteRequest;
+use klog_wire::add_raft_voter::AddRaftVoterRequest;
+use klog_wire::api_versions::ApiVersionsRequest;
+use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;
+use klog_wire::end_quorum_epoch::EndQuorumEpochRequest;
+use klog_wire::fetch::FetchRequest;
+use klog_wire::fetch_snapshot::FetchSnapshotRequest;
+use klog_wire::remove_raft_voter::RemoveRaftVoterRequest;
+use klog_wire::update_raft_voter::UpdateRaftVoterRequest;
+use klog_wire::vote::VoteRequest;
 
 /// The first version of Vote with pre-votes (KIP-996).
 const PRE_VOTE: i16 = 2;
@@ -191,7 +191,7 @@ impl Exchange<'_> {
     /// The range of kraft.version that a node supports.
     async fn kraft_versions(self) -> Result<Response, Failure> {
         let request = ApiVersionsRequest {
-            client_software_name: env!("CARGO_PKG_NAME").into(),
+            client_software_name: "klog".into(),
             client_software_version: env!("CARGO_PKG_VERSION").into(),
             ..Default::default()
         };
@@ -200,11 +200,11 @@ impl Exchange<'_> {
         let response = response.map_err(|error| failure(&error))?;
         let features = response.supported_features.iter();
         let range = features
-            .filter(|feature| feature.name == crate::raft::KRAFT_VERSION)
+            .filter(|feature| feature.name == klog_raft::KRAFT_VERSION)
             .map(|feature| (feature.min_version, feature.max_version))
             .next();
         Ok(Response {
-            error: crate::base::ErrorCode::None,
+            error: klog_base::ErrorCode::None,
             epoch: Default::default(),
             leader: None,
             endpoints: Arc::default(),

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
 use arc_swap::ArcSwap;
 use tokio::sync::watch;
 
-use crate::base::host_port;
-use crate::meta::Image;
-use crate::raft::Raft;
+use klog_base::host_port;
+use klog_meta::Image;
+use klog_raft::Raft;
 
 #[derive(Debug)]
 pub struct Published {

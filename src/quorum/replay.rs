@@ -1,11 +1,11 @@
 //! Applies batches of the metadata log to an image.
 
 use super::snapshot::MAX_BATCH_BYTES;
-use crate::base::{LeaderEpoch, Offset};
-use crate::meta::{Image, MetadataRecord, RecordError, ReplayError};
-use crate::raft::AppendedBatch;
-use crate::record::control::{ControlError, ControlRecord};
-use crate::record::{Batch, BatchError, ReadRecordsError, Record, records};
+use klog_base::{LeaderEpoch, Offset};
+use klog_meta::{Image, MetadataRecord, RecordError, ReplayError};
+use klog_raft::AppendedBatch;
+use klog_record::control::{ControlError, ControlRecord};
+use klog_record::{Batch, BatchError, ReadRecordsError, Record, records};
 
 /// The reason why a batch of the metadata log cannot be applied.
 #[derive(Debug, thiserror::Error)]

@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 
 use super::start_error::StartError;
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::log::StorageError;
-use crate::log::file_names::METADATA_SNAPSHOT_SUFFIX;
-use crate::meta::{MetadataRecord, RecordError, remove_newer_fields};
-use crate::os::{Disk, OpenMode};
-use crate::raft::LogEnd;
-use crate::record::control::{ControlError, ControlRecord};
-use crate::record::{
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::StorageError;
+use klog_log::file_names::METADATA_SNAPSHOT_SUFFIX;
+use klog_meta::{MetadataRecord, RecordError, remove_newer_fields};
+use klog_os::{Disk, OpenMode};
+use klog_raft::LogEnd;
+use klog_record::control::{ControlError, ControlRecord};
+use klog_record::{
     BatchBuilder, BatchError, BatchOptions, BatchProducer, BuildError, ReadRecordsError, records,
     split_batches,
 };

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use super::replay::ApplyError;
 use super::snapshot::SnapshotError;
-use crate::base::{Offset, quoted, with_causes};
-use crate::log::{AppendError, OpenError, ReadError, StorageError};
-use crate::meta::ReplayError;
-use crate::record::BuildError;
+use klog_base::{Offset, quoted, with_causes};
+use klog_log::{AppendError, OpenError, ReadError, StorageError};
+use klog_meta::ReplayError;
+use klog_record::BuildError;
 
 /// The reason why the metadata store does not start.
 #[derive(Debug, thiserror::Error)]

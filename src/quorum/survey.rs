@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 
-use crate::base::{ErrorCode, with_causes};
-use crate::net::{ConnectionError, ConnectionSettings, RequestConnection};
-use crate::wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
+use klog_base::{ErrorCode, with_causes};
+use klog_net::{ConnectionError, ConnectionSettings, RequestConnection};
+use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 
 /// DescribeCluster's number for controllers as the described endpoints (KIP-919).
 pub const CONTROLLERS: i8 = 2;

@@ -7,14 +7,14 @@ use super::memory::{Memory, has_no_metadata};
 use super::metadata_log::MetadataLog;
 use super::replay::apply_batch;
 use super::{StartError, metadata_partition};
-use crate::base::{LeaderEpoch, Offset};
-use crate::config::Listener;
-use crate::log::{
+use klog_base::{LeaderEpoch, Offset};
+use klog_config::Listener;
+use klog_log::{
     FileCache, LogDir, LogDirError, MetaPropertiesFile, StorageError, read_meta_properties,
 };
-use crate::os::Os;
-use crate::raft::{ElectionState, Endpoints, KRAFT_VERSIONS};
-use crate::record::control::{ControlRecord, Voter};
+use klog_os::Os;
+use klog_raft::{ElectionState, Endpoints, KRAFT_VERSIONS};
+use klog_record::control::{ControlRecord, Voter};
 
 /// The new epoch is so far ahead that no election of the old voters reaches it. If they return,
 /// they learn of it and follow.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::messages::{NodeId, Vote};
 use super::{LogEnd, Raft};
-use crate::base::LeaderEpoch;
+use klog_base::LeaderEpoch;
 
 /// For each voter that was heard since the start: its epoch at first, and the end of its log at last.
 #[derive(Clone, Debug, Default)]

@@ -5,7 +5,7 @@ use super::Caller;
 use super::messages::{Fetch, NodeId};
 use super::voter_changes::VoterChange;
 use super::voters::{ReplicaKey, VoterSet, key};
-use crate::base::Offset;
+use klog_base::Offset;
 
 /// An observer is forgotten after this time without a fetch.
 const OBSERVER_SESSION_MS: i64 = 300_000;

@@ -53,9 +53,9 @@ pub const KRAFT_VERSION: &str = "kraft.version";
 /// changes (1, KIP-853).
 pub const KRAFT_VERSIONS: (i16, i16) = (0, 1);
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::os::sim::Rng;
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_os::sim::Rng;
+use klog_record::control::{ControlRecord, Voter};
 use connections::Connections;
 use doubt::Doubt;
 

@@ -1,6 +1,6 @@
 //! What the state machine knows about the log and its snapshots: offsets and epochs, no records.
 
-use crate::base::{LeaderEpoch, Offset};
+use klog_base::{LeaderEpoch, Offset};
 
 /// The end of a log, of an epoch or of a snapshot. A greater one is more up to date.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]

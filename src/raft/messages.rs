@@ -8,8 +8,8 @@ use bytestring::ByteString;
 
 use super::log_summary::LogEnd;
 use super::voters::ReplicaKey;
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::record::control::Voter;
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_record::control::Voter;
 
 pub type NodeId = i32;
 

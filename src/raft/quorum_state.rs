@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::messages::NodeId;
 use super::voters::ReplicaKey;
-use crate::base::{LeaderEpoch, TopicId};
+use klog_base::{LeaderEpoch, TopicId};
 
 /// What a node must not forget: with it, no node votes twice in an epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

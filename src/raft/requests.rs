@@ -11,7 +11,7 @@ use super::role::Role;
 use super::voter_changes::Applicant;
 use super::voters::ReplicaKey;
 use super::{Caller, Effect, Raft, Read};
-use crate::base::{ErrorCode, LeaderEpoch};
+use klog_base::{ErrorCode, LeaderEpoch};
 
 impl Raft {
     pub(super) fn on_request(&mut self, caller: Caller, request: Request) {

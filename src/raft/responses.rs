@@ -4,8 +4,8 @@ use super::connections::RequestId;
 use super::messages::{Address, Body, Chunk, Fetched, NodeId, Response};
 use super::role::Role;
 use super::{AppendedBatch, Effect, Failure, LogEnd, Raft};
-use crate::base::{ErrorCode, Offset};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::{ErrorCode, Offset};
+use klog_record::control::{ControlRecord, Voter};
 
 impl Raft {
     pub(super) fn on_response(&mut self, id: RequestId, response: Result<Response, Failure>) {

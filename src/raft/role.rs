@@ -6,7 +6,7 @@ use super::leader::Leader;
 use super::log_summary::LogEnd;
 use super::messages::NodeId;
 use super::voters::{ReplicaKey, VoterSet, key};
-use crate::base::Offset;
+use klog_base::Offset;
 
 /// The role of a node. Observers are only `Unattached` or `Follower`.
 #[derive(Clone, Debug)]

@@ -1,5 +1,5 @@
 use super::*;
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 const LISTENER: &str = "CONTROLLER";
 

@@ -5,7 +5,7 @@ use super::messages::{Address, Fetch, FetchSnapshot, NodeId, Request, Vote};
 use super::role::Role;
 use super::voters;
 use super::{Effect, Raft};
-use crate::base::LeaderEpoch;
+use klog_base::LeaderEpoch;
 
 impl Raft {
     pub(super) fn on_time(&mut self) {

@@ -8,8 +8,8 @@ use super::messages::{Endpoints, NodeId};
 use super::quorum_state::ElectionState;
 use super::role::{Follower, Nominee, Resigned, Role, Tally};
 use super::{Effect, Raft, voters};
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::record::control::{ControlRecord, LeaderChange};
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_record::control::{ControlRecord, LeaderChange};
 
 /// Another node claims that two nodes lead one epoch.
 pub(super) struct TwoLeaders;
@@ -156,7 +156,7 @@ impl Raft {
     fn first_records(&self, granting: &[NodeId]) -> Vec<ControlRecord> {
         // Kafka writes version 0, without directory ids.
         let ids = |ids: &mut dyn Iterator<Item = NodeId>| {
-            ids.map(|id| (id, crate::base::TopicId::ZERO)).collect()
+            ids.map(|id| (id, klog_base::TopicId::ZERO)).collect()
         };
         let voters = self.voters.latest();
         let mut records = vec![ControlRecord::LeaderChange(LeaderChange {

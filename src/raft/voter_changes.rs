@@ -5,8 +5,8 @@ use super::messages::{NodeId, Request};
 use super::role::Role;
 use super::voters::{self, ReplicaKey, VoterSet};
 use super::{Caller, Effect, KRAFT_VERSIONS, Raft};
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_record::control::{ControlRecord, Voter};
 
 /// A node joins only if it has had all records within this time.
 const CAUGHT_UP_MS: i64 = 3_600_000;

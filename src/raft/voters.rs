@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::{Address, Endpoints, NodeId};
-use crate::base::Offset;
-use crate::record::control::{ControlRecord, DirectoryId, Voter};
+use klog_base::Offset;
+use klog_record::control::{ControlRecord, DirectoryId, Voter};
 
 /// A replica of the metadata log: a node and its log directory. A node with an empty disk has a new
 /// directory id and is another replica.

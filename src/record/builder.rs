@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::base::{put_varint, put_varlong, varint_len, varlong_len};
+use klog_base::{put_varint, put_varlong, varint_len, varlong_len};
 
 use super::codec::{Codec, CompressError, compress};
 use super::header::{Attributes, BatchHeader, TimestampType};

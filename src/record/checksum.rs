@@ -63,7 +63,7 @@ impl Checksum {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::{BatchBuilder, BatchOptions, check_crc};
+    use crate::{BatchBuilder, BatchOptions, check_crc};
 
     #[test]
     fn checksum_in_pieces_equals_the_whole() {

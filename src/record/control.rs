@@ -3,7 +3,7 @@
 
 use bytes::{BufMut, Bytes};
 
-use crate::base::{Cursor, CursorError, Millis, TopicId, put_uvarint};
+use klog_base::{Cursor, CursorError, Millis, TopicId, put_uvarint};
 
 use super::builder::{BatchBuilder, BatchOptions, BatchProducer, BuildError};
 

@@ -1,6 +1,6 @@
 //! Errors in the frame of a batch: length, format, checksum. Records have their own errors.
 
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BatchError {

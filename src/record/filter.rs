@@ -123,7 +123,7 @@ fn rebuild(batch: &Batch, kept: &[Record], horizon: Option<i64>) -> Result<Bytes
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::{BatchBuilder, BatchOptions};
+    use crate::{BatchBuilder, BatchOptions};
 
     fn batch(codec: Codec) -> Batch {
         let options = BatchOptions { codec, base_offset: 70, ..BatchOptions::default() };

@@ -7,7 +7,7 @@ use proptest::option;
 use proptest::prelude::*;
 
 use super::*;
-use crate::base::Millis;
+use klog_base::Millis;
 
 const CAP: usize = 1 << 20;
 

@@ -1,7 +1,7 @@
 //! The fields that the leader writes into a batch before it appends the batch. Records are not
 //! encoded again.
 
-use crate::base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset};
 
 use super::header::{Attributes, TimestampType, put};
 use super::layout::*;

@@ -1,6 +1,6 @@
 //! Validates a produced batch before it is appended to the log.
 
-use crate::base::{ErrorCode, Millis};
+use klog_base::{ErrorCode, Millis};
 
 use super::batch::Batch;
 use super::codec::{Codec, DecompressError, decompress};

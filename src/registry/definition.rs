@@ -5,8 +5,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use crate::schema::framing::Guid;
-use crate::schema::{Format, Schema};
+use klog_schema::framing::Guid;
+use klog_schema::{Format, Schema};
 
 /// serde uses the fields of Confluent's API and records.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

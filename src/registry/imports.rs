@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 
 use super::{Definition, Reference};
-use crate::schema::limits::{MAX_IMPORT_DEPTH, MAX_IMPORTS, MAX_TOTAL_BYTES};
-use crate::schema::{Import, InvalidSchema};
+use klog_schema::limits::{MAX_IMPORT_DEPTH, MAX_IMPORTS, MAX_TOTAL_BYTES};
+use klog_schema::{Import, InvalidSchema};
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Unresolved {

@@ -22,4 +22,4 @@ pub use self::state::State;
 /// The topic of the registry. Only partition 0 is used.
 pub const TOPIC: &str = "_schemas";
 /// The largest batch in the topic, and the largest request. JSON's escapes lengthen a schema.
-pub const MAX_RECORD_BYTES: usize = 3 * crate::schema::limits::MAX_SCHEMA_BYTES;
+pub const MAX_RECORD_BYTES: usize = 3 * klog_schema::limits::MAX_SCHEMA_BYTES;

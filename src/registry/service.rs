@@ -15,8 +15,8 @@ use tokio::time::{Instant, timeout_at};
 use super::api::{self, ApiError, Body, Outcome, Request, Rights};
 use super::records::Change;
 use super::{State, TOPIC};
-use crate::base::{ErrorCode, Millis, Offset, TopicId, with_causes};
-use crate::record::{
+use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
+use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchOptions, BatchProducer, MAX_DECOMPRESSED_BYTES, split_any,
 };
 

@@ -10,8 +10,8 @@ use super::imports::{self, Unresolved, context_of, qualified};
 use super::records::{Change, VersionValue};
 use super::settings::Config;
 use super::{Definition, Level, Mode};
-use crate::schema::Schema;
-use crate::schema::framing::Guid;
+use klog_schema::Schema;
+use klog_schema::framing::Guid;
 
 /// A subject and a version.
 type Place = (Arc<str>, i32);

@@ -13,8 +13,8 @@ use super::folder::document;
 use super::manifest::{MANIFEST, PAGE, is_own_name, new_name};
 use super::segment::write_filler;
 use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex, Version};
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::os::Os;
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_os::Os;
 
 /// A protection that the simulation removes, to show that it would notice the harm.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Condition, RemoteError, RemoteFolder};
-use crate::base::{TopicId, TopicName};
-use crate::config::BucketUrl;
-use crate::meta::MAX_NEW_PARTITIONS;
+use klog_base::{TopicId, TopicName};
+use klog_config::BucketUrl;
+use klog_meta::MAX_NEW_PARTITIONS;
 
 const CLUSTER: &str = "cluster.json";
 const TOPIC: &str = "topic.json";

@@ -13,10 +13,10 @@ use tokio::runtime::Handle;
 
 use super::segment::batches;
 use super::{BlockInfo, Entry, RemoteError, RemoteFolder, SegmentIndex};
-use crate::base::Millis;
-use crate::log::file_name;
-use crate::log::file_names::LOG_SUFFIX;
-use crate::os::{self, Disk, DiskFile, FileSystem, FolderLock, LockError, Map, OpenMode, Space};
+use klog_base::Millis;
+use klog_log::file_name;
+use klog_log::file_names::LOG_SUFFIX;
+use klog_os::{self as os, Disk, DiskFile, FileSystem, FolderLock, LockError, Map, OpenMode, Space};
 
 /// Several threads read neighbouring parts of a file.
 const CACHED_BLOCKS: usize = 4;

@@ -1,6 +1,6 @@
 //! Failures of the object store and of its contents.
 
-use crate::base::{LeaderEpoch, Offset};
+use klog_base::{LeaderEpoch, Offset};
 
 /// Why work on a bucket failed. No failure means that records are outside of the log.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -52,6 +52,6 @@ impl RemoteError {
 
     /// A failure of the local log.
     pub fn local(error: impl std::error::Error) -> RemoteError {
-        RemoteError::Local { detail: crate::base::with_causes(&error) }
+        RemoteError::Local { detail: klog_base::with_causes(&error) }
     }
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::RemoteError;
 use super::store::{self, Condition, Listing, Pending, Store, Version};
-use crate::config::{BucketUrl, RemoteConfig};
+use klog_config::{BucketUrl, RemoteConfig};
 
 const FORMAT: u32 = 1;
 /// klog's folders are not nested deeper.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{RemoteError, RemoteFolder, Version};
-use crate::base::{LeaderEpoch, Offset};
+use klog_base::{LeaderEpoch, Offset};
 
 pub(super) const MANIFEST: &str = "partition.json";
 pub(super) const PAGE: &str = "page.json";

@@ -13,10 +13,10 @@ use super::segment::batches;
 use super::{
     BLOCK_BYTES, BlockInfo, Entry, Manifest, Pending, RemoteError, RemoteFolder, SegmentIndex,
 };
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::log::{AbortedTxn, TimedOffset};
-use crate::record::layout::LEADER_EPOCH_AT;
-use crate::record::{Batch, MAX_DECOMPRESSED_BYTES, records};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::{AbortedTxn, TimedOffset};
+use klog_record::layout::LEADER_EPOCH_AT;
+use klog_record::{Batch, MAX_DECOMPRESSED_BYTES, records};
 
 /// Blocks that are loaded ahead of a reader after its seek, and once it has moved on.
 const AHEAD_AFTER_SEEK: usize = 1;
@@ -94,7 +94,7 @@ impl Reader {
         self.pages.expire(MAX_IDLE);
     }
 
-    /// The batches from the one that contains `from` on, as [`crate::log::Log::slice`] finds them.
+    /// The batches from the one that contains `from` on, as [`klog_log::Log::slice`] finds them.
     /// With all objects in the cache, the result is ready at the first poll.
     pub async fn read(
         self: &Arc<Reader>,

@@ -14,12 +14,12 @@ use serde::{Deserialize, Serialize};
 use super::folder::document;
 use super::manifest::new_name;
 use super::{Entry, RemoteError, RemoteFolder, blocking};
-use crate::base::Offset;
-use crate::log::file_names::LOG_SUFFIX;
-use crate::log::{Upload, file_name, snapshot_entries};
-use crate::os::{FileSlice, Os};
-use crate::record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
-use crate::record::{Attributes, BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
+use klog_base::Offset;
+use klog_log::file_names::LOG_SUFFIX;
+use klog_log::{Upload, file_name, snapshot_entries};
+use klog_os::{FileSlice, Os};
+use klog_record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
+use klog_record::{Attributes, BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
 
 /// A block is smaller, or has one batch.
 pub const BLOCK_BYTES: usize = 4 << 20;

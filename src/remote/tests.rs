@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 
 use super::cache::{Cache, Progress};
 use super::*;
-use crate::config::{BucketUrl, RemoteConfig};
+use klog_config::{BucketUrl, RemoteConfig};
 
 fn folder(home: &TempDir) -> RemoteFolder {
     let url = BucketUrl::parse(&format!("file://{}", home.path().display())).unwrap();

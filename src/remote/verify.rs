@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::segment::{batches, check_batch};
 use super::{BlockInfo, Entry, RemoteError, RemoteFolder, SegmentIndex};
-use crate::record::{MAX_DECOMPRESSED_BYTES, split_any};
+use klog_record::{MAX_DECOMPRESSED_BYTES, split_any};
 
 /// Reads all objects of a segment. Returns the damaged or missing ones, each with the offset of its
 /// first record. With `deep`, also decodes every record.

@@ -1,8 +1,8 @@
 //! Appending as the leader.
 
 use super::{Replica, Role};
-use crate::base::{ErrorCode, LeaderEpoch};
-use crate::log::{self, Log};
+use klog_base::{ErrorCode, LeaderEpoch};
+use klog_log::{self as log, Log};
 
 /// Why records were not appended, or not acknowledged.
 #[derive(Debug, thiserror::Error)]

@@ -7,7 +7,7 @@
 //! and makes an incomplete one whole.
 
 use super::{Applied, ApplyError, Assignment, FetchPosition, LeaderData, Replica, Role};
-use crate::base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset};
 
 /// The comparison with one other replica, in one leader epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::{Replica, Role};
-use crate::base::{ErrorCode, LeaderEpoch};
+use klog_base::{ErrorCode, LeaderEpoch};
 
 /// The sender of a fetch.
 #[derive(Clone, Copy, Debug)]

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 
 use super::{Replica, Role};
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::log::{AppendError, StorageError};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::{AppendError, StorageError};
 
 /// The fields of a follower's fetch for one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,8 +5,8 @@
 use bytes::Bytes;
 
 use super::{Applied, ApplyError, Assignment, FetchPosition, LeaderData, Replica};
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::log::{Log, StorageError};
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::{Log, StorageError};
 
 /// The id of a future replica towards the current one. No broker has it.
 const FUTURE_ID: i32 = -2;

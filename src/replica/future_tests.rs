@@ -2,11 +2,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::*;
-use crate::base::{PartitionIndex, TopicName, TopicPartition};
-use crate::config::TopicConfig;
-use crate::log::{FileCache, Read, RecoveryStart};
-use crate::os::Os;
-use crate::record::{Batch, BatchBuilder, BatchOptions, Checked};
+use klog_base::{PartitionIndex, TopicName, TopicPartition};
+use klog_config::TopicConfig;
+use klog_log::{FileCache, Read, RecoveryStart};
+use klog_os::Os;
+use klog_record::{Batch, BatchBuilder, BatchOptions, Checked};
 
 const NOW: Millis = Millis(1_700_000_000_000);
 

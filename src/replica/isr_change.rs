@@ -1,7 +1,7 @@
 //! A change of the in-sync replicas, as AlterPartition carries it to the controller and back.
 
-use crate::base::{ErrorCode, LeaderEpoch};
-use crate::wire::alter_partition::{BrokerState, PartitionData, request};
+use klog_base::{ErrorCode, LeaderEpoch};
+use klog_wire::alter_partition::{BrokerState, PartitionData, request};
 
 /// A change of the in-sync replicas that the leader asks the controller for.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! A leader's view of its followers: the high watermark and the in-sync replicas follow from it.
 
 use super::{Assignment, IsrAnswer, IsrChange};
-use crate::base::{LeaderEpoch, Offset, Protection};
+use klog_base::{LeaderEpoch, Offset, Protection};
 
 /// The configs that decide when a replica is in sync.
 #[derive(Clone, Copy, Debug)]

@@ -28,8 +28,8 @@ pub use isr_change::{IsrAnswer, IsrChange};
 pub use leader::{Followers, Leader, NotAReplica, ReplicaFetch, ReplicationLimits};
 pub use quota::ReplicationQuota;
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset, Protection};
-use crate::log::{Log, StorageError};
+use klog_base::{ErrorCode, LeaderEpoch, Offset, Protection};
+use klog_log::{Log, StorageError};
 
 /// A replica of a partition.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! The quota of throttled replication (KIP-73).
 
-use crate::quota::{SampledRate, Windows};
+use klog_quota::{SampledRate, Windows};
 
 /// Compares the rate of the last seconds with a limit.
 ///

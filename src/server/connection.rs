@@ -20,15 +20,15 @@ use super::quotas::{Throttle, time_polls};
 use super::request_stats::{self, CloseReason, ParkedRequest, RequestStart, RequestStats};
 use super::time_slice::TimeSlice;
 use super::{Server, Service};
-use crate::auth::Principal;
-use crate::base::millis;
-use crate::net::{
+use klog_auth::Principal;
+use klog_base::millis;
+use klog_net::{
     Connection, FileSending, Frame, FrameError, FrameLimits, HandshakeError, PooledBytes,
 };
-use crate::os::Chunk;
-use crate::wire::Request as _;
-use crate::wire::produce::ProduceRequest;
-use crate::wire::sasl_authenticate::SaslAuthenticateRequest;
+use klog_os::Chunk;
+use klog_wire::Request as _;
+use klog_wire::produce::ProduceRequest;
+use klog_wire::sasl_authenticate::SaslAuthenticateRequest;
 
 /// Longer frames are decoded and served in the pool for heavy requests.
 const HEAVY_BYTES: usize = 128 << 10;

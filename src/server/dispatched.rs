@@ -6,8 +6,8 @@ use bytestring::ByteString;
 
 use super::authentication::LoginError;
 use super::heavy_pool::HeavyPool;
-use crate::os::Chunk;
-use crate::wire::{DecodeError, EncodeError};
+use klog_os::Chunk;
+use klog_wire::{DecodeError, EncodeError};
 
 /// A response that is not there yet.
 pub type PendingResponse = Pin<Box<dyn Future<Output = Result<Vec<Chunk>, Refusal>> + Send>>;

@@ -4,9 +4,9 @@
 
 use std::net::SocketAddr;
 
-use crate::config::{BrokerConfig, Listener as Address, SecurityProtocol};
-use crate::meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
-use crate::net::ListenerName;
+use klog_config::{BrokerConfig, Listener as Address, SecurityProtocol};
+use klog_meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
+use klog_net::ListenerName;
 
 /// A broker's endpoint for clients of a listener; `None` if it has none.
 pub fn endpoint<'a>(

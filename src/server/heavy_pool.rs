@@ -8,7 +8,7 @@ use std::thread::available_parallelism;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Semaphore;
 
-use crate::base::Gauge;
+use klog_base::Gauge;
 
 /// The nice value of the pool's threads: a third of the usual weight, felt only under contention.
 const NICE: i32 = 5;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::Notify;
 
-use crate::os::Chunk;
+use klog_os::Chunk;
 
 /// Counts a connection's bytes in flight. At the limit the socket is not read until responses have
 /// been sent. A connection therefore holds at most the limit, one request, and the growth of

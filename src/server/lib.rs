@@ -43,14 +43,14 @@ use self::authentication::TokenLogins;
 use self::heavy_pool::HeavyPool;
 use self::quotas::{Admission, ClientQuotas, ConnectionRates};
 use self::request_stats::RequestStats;
-use crate::config::BrokerConfig;
-use crate::meta::effective_config;
-use crate::net::{
+use klog_config::BrokerConfig;
+use klog_meta::effective_config;
+use klog_net::{
     Connection, ConnectionLimits, DescriptorLimits, Listener, ListenerName, LogRateLimiter,
     MemoryPool, raise_descriptor_limit, split_descriptors,
 };
-use crate::os::Os;
-use crate::quorum::MetadataStore;
+use klog_os::Os;
+use klog_quorum::MetadataStore;
 
 /// The longest wait for connections to end at a shutdown.
 const CONNECTIONS_TIMEOUT: Duration = Duration::from_secs(5);
@@ -70,9 +70,9 @@ pub trait Service: Send + Sync + 'static {
 
 #[derive(Debug)]
 pub struct Server {
-    pub(super) config: Arc<BrokerConfig>,
-    pub(super) os: Os,
-    pub(super) store: Arc<dyn MetadataStore>,
+    pub(crate) config: Arc<BrokerConfig>,
+    pub(crate) os: Os,
+    pub(crate) store: Arc<dyn MetadataStore>,
     pub sasl: SaslListeners,
     pub token_logins: Arc<TokenLogins>,
     pub secured_listeners: Vec<SecuredListener>,

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::endpoints::controller_host;
-use crate::auth::PrincipalRules;
-use crate::base::{Millis, utc_time};
-use crate::config::{BrokerConfig, Listener as Address, SecurityProtocol};
-use crate::net::{
+use klog_auth::PrincipalRules;
+use klog_base::{Millis, utc_time};
+use klog_config::{BrokerConfig, Listener as Address, SecurityProtocol};
+use klog_net::{
     ClientAuth, ListenerTls, ListenerTlsSettings, SecurityError, TlsSettings, TlsSource, TlsVersion,
 };
 
@@ -99,22 +99,21 @@ pub fn tls_settings(config: &BrokerConfig, listener: &str) -> Result<TlsSettings
         ))),
     };
     let trusted = file("ssl.truststore.location").or_else(|| text("ssl.truststore.certificates"));
-    Ok(TlsSettings {
-        identity: match file("ssl.keystore.location") {
-            Some(keystore) => vec![keystore],
-            None => {
-                let parts = [text("ssl.keystore.key"), text("ssl.keystore.certificate.chain")];
-                parts.into_iter().flatten().collect()
-            }
-        },
-        identity_password: secret("ssl.keystore.password"),
-        key_password: secret("ssl.key.password"),
-        trusted: trusted.into_iter().collect(),
-        trusted_password: secret("ssl.truststore.password"),
-        versions: list("ssl.enabled.protocols").iter().map(version).collect::<Result<_, _>>()?,
-        cipher_suites: list("ssl.cipher.suites"),
-        ..TlsSettings::default()
-    })
+    let mut tls = TlsSettings::default();
+    tls.identity = match file("ssl.keystore.location") {
+        Some(keystore) => vec![keystore],
+        None => {
+            let parts = [text("ssl.keystore.key"), text("ssl.keystore.certificate.chain")];
+            parts.into_iter().flatten().collect()
+        }
+    };
+    tls.identity_password = secret("ssl.keystore.password");
+    tls.key_password = secret("ssl.key.password");
+    tls.trusted = trusted.into_iter().collect();
+    tls.trusted_password = secret("ssl.truststore.password");
+    tls.versions = list("ssl.enabled.protocols").iter().map(version).collect::<Result<_, _>>()?;
+    tls.cipher_suites = list("ssl.cipher.suites");
+    Ok(tls)
 }
 
 fn settings(

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::authentication::{mechanism, node_tokens};
 use super::listener_tls::tls_settings;
-use crate::auth::{SaslCredentials, SaslMechanism, parse_jaas};
-use crate::config::{BrokerConfig, ConfigError, SecurityProtocol, Topology};
-use crate::net::{ConnectionSettings, Security, Tls};
+use klog_auth::{SaslCredentials, SaslMechanism, parse_jaas};
+use klog_config::{BrokerConfig, ConfigError, SecurityProtocol, Topology};
+use klog_net::{ConnectionSettings, Security, Tls};
 
 const JAAS: &str = "sasl.jaas.config";
 /// Nodes notice soon that the network works again.

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use super::authentication::Proof;
 use super::quotas::Throttle;
-use crate::auth::Principal;
-use crate::net::ListenerName;
+use klog_auth::Principal;
+use klog_net::ListenerName;
 
 /// The connection that a request came from.
 #[derive(Clone, Debug)]

@@ -5,8 +5,8 @@ use std::pin::Pin;
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use crate::os::{Chunk, FileSlice};
-use crate::wire::{EncodeError, Encoder, Piece, Request, encode_response_header};
+use klog_os::{Chunk, FileSlice};
+use klog_wire::{EncodeError, Encoder, Piece, Request, encode_response_header};
 
 /// A response, with the file slices that belong into it.
 #[derive(Debug)]

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
-use crate::base::{Counter, Durations, ErrorCode, Gauge, Sharded};
-use crate::net::FrameError;
-use crate::os::Chunk;
-use crate::wire::Fields;
+use klog_base::{Counter, Durations, ErrorCode, Gauge, Sharded};
+use klog_net::FrameError;
+use klog_os::Chunk;
+use klog_wire::Fields;
 
 /// One more than the largest served API key.
 pub const KEYS: usize = 95;
@@ -198,7 +198,7 @@ pub fn length(chunks: &[Chunk]) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::fetch::{FetchResponse, FetchableTopicResponse, PartitionData};
+    use klog_wire::fetch::{FetchResponse, FetchableTopicResponse, PartitionData};
 
     #[test]
     fn errors_in_a_response_are_counted_by_code() {

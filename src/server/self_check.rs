@@ -4,9 +4,9 @@
 use super::authentication::sasl_listeners;
 use super::listener_tls::{SecuredListener, advertised_host};
 use super::node_links::NodeLinks;
-use crate::auth::{Principal, SaslMechanism};
-use crate::config::{BrokerConfig, Listener, Topology};
-use crate::net::Security;
+use klog_auth::{Principal, SaslMechanism};
+use klog_config::{BrokerConfig, Listener, Topology};
+use klog_net::Security;
 
 /// The reason why nodes with these settings cannot work together.
 #[derive(Debug, thiserror::Error)]

@@ -1,6 +1,6 @@
 //! The acknowledgements of a request, checked and joined into ranges.
 
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// With the protocol's numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

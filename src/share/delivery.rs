@@ -5,7 +5,7 @@ use bytestring::ByteString;
 use super::acknowledgements::{AckRange, AckType};
 use super::runs::Runs;
 use super::state::{ShareState, StateRange, StateUpdate};
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// The configs of a group that concern its records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,7 +2,7 @@
 
 use super::AckType::{Accept, Reject, Release, Renew};
 use super::*;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 pub const RULES: DeliveryRules = DeliveryRules {
     lock_ms: 100,

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::state::{ShareKey, ShareState, StateRange, StateUpdate};
-use crate::base::{Cursor, CursorError};
-use crate::wire::{DecodeError, EncodeError, Fields, StoredRecord, Uuid, message};
+use klog_base::{Cursor, CursorError};
+use klog_wire::{DecodeError, EncodeError, Fields, StoredRecord, Uuid, message};
 
 message! {
     ShareSnapshotKey {
@@ -187,8 +187,8 @@ macro_rules! state_batches {
 
 state_batches!(
     StateBatch,
-    crate::wire::read_share_group_state::StateBatch,
-    crate::wire::write_share_group_state::StateBatch
+    klog_wire::read_share_group_state::StateBatch,
+    klog_wire::write_share_group_state::StateBatch
 );
 
 /// The schemas of both types, for tools that show records.

@@ -5,7 +5,7 @@ use std::fmt;
 use bytestring::ByteString;
 
 use super::runs::Runs;
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 /// A partition, as one share group reads it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

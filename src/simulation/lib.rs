@@ -9,7 +9,7 @@
 //! the other:
 //!
 //! ```
-//! use klog::simulation::Simulation;
+//! use klog_simulation::Simulation;
 //!
 //! let mut cluster = Simulation::new(7);
 //! cluster.after(20, "timer");
@@ -42,7 +42,7 @@ use schedule::Schedule;
 pub use subject::Subject;
 pub use trace::Trace;
 
-use crate::os::sim::Rng;
+use klog_os::sim::Rng;
 
 /// Time, scheduler and network of a cluster whose events are of type `E`.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use smallvec::SmallVec;
 
-use crate::os::sim::Rng;
+use klog_os::sim::Rng;
 
 pub type NodeId = i32;
 

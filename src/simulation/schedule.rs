@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::os::sim::Rng;
+use klog_os::sim::Rng;
 
 #[derive(Debug)]
 pub struct Schedule<E> {

@@ -14,10 +14,10 @@ use parking_lot::Mutex;
 pub use self::otlp::{Sample, Series};
 pub use self::subscription::{ClientInstance, Subscription};
 
-use crate::base::{ErrorCode, TopicId};
-use crate::record::codec::decompress;
-use crate::record::{Codec, DecompressError};
-use crate::wire::push_telemetry::PushTelemetryRequest;
+use klog_base::{ErrorCode, TopicId};
+use klog_record::codec::decompress;
+use klog_record::{Codec, DecompressError};
+use klog_wire::push_telemetry::PushTelemetryRequest;
 
 /// The most clients that a node remembers, as in Kafka.
 const MAX_INSTANCES: usize = 16_384;

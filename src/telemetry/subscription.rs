@@ -3,8 +3,8 @@
 use core::net::SocketAddr;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::TopicId;
-use crate::config::{DEFAULT_PUSH_INTERVAL_MS, client_patterns};
+use klog_base::TopicId;
+use klog_config::{DEFAULT_PUSH_INTERVAL_MS, client_patterns};
 
 const ALL: &str = "*";
 

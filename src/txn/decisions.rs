@@ -2,7 +2,7 @@
 //! caller writes first.
 
 use super::{Transaction, TxnState, TxnVersion};
-use crate::base::{ErrorCode, Protection, TopicPartition};
+use klog_base::{ErrorCode, Protection, TopicPartition};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ProducerIdAndEpoch {

@@ -17,7 +17,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use crate::base::TopicPartition;
+use klog_base::TopicPartition;
 
 pub use decisions::{
     EndDecision, EndRequest, InitDecision, InitRequest, ProducerIdAndEpoch, Rejection,

@@ -6,7 +6,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::*;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// A transactional id with its log and all producers that have used it.
 struct World {

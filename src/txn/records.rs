@@ -6,8 +6,8 @@ use bytes::{BufMut, Bytes};
 use bytestring::ByteString;
 
 use super::{Transaction, TxnState, TxnVersion};
-use crate::base::{Cursor, CursorError, PartitionIndex, TopicName, TopicPartition};
-use crate::wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
+use klog_base::{Cursor, CursorError, PartitionIndex, TopicName, TopicPartition};
+use klog_wire::{DecodeError, EncodeError, Encoder, Fields, StoredRecord, message};
 
 message! {
     TransactionLogKey {

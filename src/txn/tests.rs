@@ -1,5 +1,5 @@
 use super::*;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 const NOW: i64 = 1_000;
 

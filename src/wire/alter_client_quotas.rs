@@ -33,7 +33,7 @@ pub mod response {
     use bytestring::ByteString;
 
     use super::EntityData;
-    use crate::wire::macros::message;
+    use crate::macros::message;
 
     message! {
         AlterClientQuotasResponse {

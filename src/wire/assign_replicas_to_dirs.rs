@@ -35,7 +35,7 @@ message! {
 /// The request's structures, in a module of their own: Kafka gives them the names of the
 /// response's.
 pub mod request {
-    use crate::wire::{Uuid, message};
+    use crate::{Uuid, message};
 
     message! {
         DirectoryData {

@@ -49,7 +49,7 @@ message! {
 pub mod request {
     use bytestring::ByteString;
 
-    use crate::wire::{Uuid, message};
+    use crate::{Uuid, message};
 
     message! {
         TopicData {

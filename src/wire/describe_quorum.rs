@@ -58,7 +58,7 @@ message! {
 pub mod request {
     use bytestring::ByteString;
 
-    use crate::wire::message;
+    use crate::message;
 
     message! {
         TopicData {

@@ -1,7 +1,7 @@
 //! Errors of decoding and encoding.
 
 use super::value::MAX_STRING_BYTES;
-use crate::base::CursorError;
+use klog_base::CursorError;
 
 /// Why a message cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -54,7 +54,7 @@ pub mod request {
     use bytestring::ByteString;
 
     pub use super::SnapshotId;
-    use crate::wire::{Uuid, message};
+    use crate::{Uuid, message};
 
     message! {
         TopicSnapshot {

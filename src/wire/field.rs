@@ -11,7 +11,7 @@ use super::value::{GetError, PutError, Value, Wire};
 
 /// Appends one field. A tagged one goes to `tags`, which follow the others.
 #[inline]
-pub(crate) fn put<T: Value>(
+pub fn put<T: Value>(
     field: &Field,
     schema: &Schema,
     value: &T,
@@ -39,7 +39,7 @@ pub(crate) fn put<T: Value>(
 
 /// Reads one field. `None` if this version lacks it or has it among the tagged fields.
 #[inline]
-pub(crate) fn get<T: Value>(
+pub fn get<T: Value>(
     field: &Field,
     schema: &Schema,
     wire: Wire,
@@ -57,7 +57,7 @@ pub(crate) fn get<T: Value>(
 }
 
 /// Reads a tagged field, whose value must take all of `bytes`.
-pub(crate) fn get_tagged<T: Value>(
+pub fn get_tagged<T: Value>(
     field: &Field,
     schema: &Schema,
     wire: Wire,

@@ -10,7 +10,7 @@ use super::schema::Api;
 use super::tags::TagReader;
 use super::value::{Nullable, Wire};
 use super::{Schema, Value};
-use crate::base::{Cursor, put_uvarint};
+use klog_base::{Cursor, put_uvarint};
 
 /// The part of a request's header that is the same in all versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,9 +28,9 @@ impl RequestHeader {
     /// # Errors
     /// If the frame is too short.
     pub fn decode(input: &mut Cursor) -> Result<RequestHeader, DecodeError> {
-        let short = |fault: crate::base::CursorError| header_error("header", 0, fault.into());
+        let short = |fault: klog_base::CursorError| header_error("header", 0, fault.into());
         if input.remaining() < RequestHeader::LEN {
-            let fault = crate::base::CursorError::Short {
+            let fault = klog_base::CursorError::Short {
                 wanted: RequestHeader::LEN,
                 left: input.remaining(),
             };

@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use bytes::Bytes;
 
 use super::error::Fault;
-use crate::base::Cursor;
+use klog_base::Cursor;
 
 /// Memory for lists per byte of the message. An empty string takes 1 byte on the wire and 32 in a
 /// list, so a frame could take 32 times its length without this limit. Messages of real clients

@@ -10,15 +10,18 @@
 
 mod encoder;
 mod error;
-pub(crate) mod field;
+#[doc(hidden)]
+pub mod field;
 mod header;
 mod input;
-pub(crate) mod macros;
+#[doc(hidden)]
+pub mod macros;
 mod message;
 mod records;
 mod schema;
 mod secret_bytes;
-pub(crate) mod tags;
+#[doc(hidden)]
+pub mod tags;
 #[cfg(test)]
 mod tests;
 mod value;
@@ -115,7 +118,7 @@ pub mod vote;
 pub mod write_share_group_state;
 pub mod write_txn_markers;
 
-pub use crate::base::TopicId as Uuid;
+pub use klog_base::TopicId as Uuid;
 pub use encoder::{Encoder, Piece};
 pub use error::{DecodeError, EncodeError, Fault, LocatedFault};
 pub use header::{
@@ -123,7 +126,6 @@ pub use header::{
     encode_response_header,
 };
 pub use input::Input;
-pub(crate) use macros::message;
 pub use message::{Fields, Request};
 pub use records::Records;
 pub use schema::{Api, Field, Schema, StoredRecord, Type, Versions};

@@ -22,6 +22,10 @@
 /// [`request!`] connects a request to its API. Other modules use `message!` for records on disk,
 /// with [`Fields::encode_body`](super::Fields::encode_body) and
 /// [`decode_body`](super::Fields::decode_body).
+///
+/// All methods are `#[inline]`: the crate that uses a message compiles it, at that crate's level of
+/// optimisation, and no crate compiles the others.
+#[macro_export]
 macro_rules! message {
     ($(
         $(#[$doc:meta])*
@@ -41,76 +45,79 @@ macro_rules! message {
         pub struct $name {
             $($(#[$field_doc])* pub $field: $ty,)*
             /// Tagged fields that this version of klog does not know, preserved as received.
-            pub unknown_tags: $crate::wire::UnknownTags,
+            pub unknown_tags: $crate::UnknownTags,
         }
 
         impl Default for $name {
+            #[inline]
             fn default() -> $name {
                 $name {
-                    $($field: $crate::wire::macros::default_of!($ty $(, $default)?),)*
-                    unknown_tags: $crate::wire::UnknownTags::default(),
+                    $($field: $crate::default_of!($ty $(, $default)?),)*
+                    unknown_tags: $crate::UnknownTags::default(),
                 }
             }
         }
 
-        impl $crate::wire::Fields for $name {
-            const SCHEMA: &'static $crate::wire::Schema = &$crate::wire::Schema {
+        impl $crate::Fields for $name {
+            const SCHEMA: &'static $crate::Schema = &$crate::Schema {
                 name: stringify!($name),
-                fields: &[$($crate::wire::Field {
+                fields: &[$($crate::Field {
                     name: stringify!($field),
-                    ty: <$ty as $crate::wire::Value>::TYPE,
-                    versions: $crate::wire::macros::versions!($($versions)*),
-                    nullable: $crate::wire::macros::versions!($($($nullable)*)?),
-                    tag: $crate::wire::macros::tag_of!($($tag [$($tagged)*])?),
-                    default: $crate::wire::macros::text_of!($($default)?),
-                    ignorable: $crate::wire::macros::flag_of!($($ignorable)?),
+                    ty: <$ty as $crate::Value>::TYPE,
+                    versions: $crate::versions!($($versions)*),
+                    nullable: $crate::versions!($($($nullable)*)?),
+                    tag: $crate::tag_of!($($tag [$($tagged)*])?),
+                    default: $crate::text_of!($($default)?),
+                    ignorable: $crate::flag_of!($($ignorable)?),
                 },)*],
             };
 
+            #[inline]
             fn put_fields(
                 &self,
-                wire: $crate::wire::Wire,
-                out: &mut $crate::wire::Encoder,
-            ) -> Result<(), $crate::wire::EncodeError> {
-                let tags = &mut $crate::wire::tags::TagWriter::new(&self.unknown_tags);
+                wire: $crate::Wire,
+                out: &mut $crate::Encoder,
+            ) -> Result<(), $crate::EncodeError> {
+                let tags = &mut $crate::tags::TagWriter::new(&self.unknown_tags);
                 $({
-                    const FIELD: &$crate::wire::Field = &<$name as $crate::wire::Fields>::SCHEMA.fields
-                        [$crate::wire::macros::index_of::<$name>(stringify!($field))];
-                    let is_default = || self.$field == $crate::wire::macros::default_of!($ty $(, $default)?);
-                    $crate::wire::field::put(FIELD, Self::SCHEMA, &self.$field, is_default, wire, tags, out)?;
+                    const FIELD: &$crate::Field = &<$name as $crate::Fields>::SCHEMA.fields
+                        [$crate::macros::index_of::<$name>(stringify!($field))];
+                    let is_default = || self.$field == $crate::default_of!($ty $(, $default)?);
+                    $crate::field::put(FIELD, Self::SCHEMA, &self.$field, is_default, wire, tags, out)?;
                 })*
                 tags.finish(wire, out);
                 Ok(())
             }
 
+            #[inline]
             fn get_fields(
-                wire: $crate::wire::Wire,
-                input: &mut $crate::wire::Input,
-            ) -> Result<$name, $crate::wire::LocatedFault> {
-                let schema = <$name as $crate::wire::Fields>::SCHEMA;
+                wire: $crate::Wire,
+                input: &mut $crate::Input,
+            ) -> Result<$name, $crate::LocatedFault> {
+                let schema = <$name as $crate::Fields>::SCHEMA;
                 let mut message = $name {
                     $($field: {
-                        const FIELD: &$crate::wire::Field = &<$name as $crate::wire::Fields>::SCHEMA.fields
-                            [$crate::wire::macros::index_of::<$name>(stringify!($field))];
-                        match $crate::wire::field::get(FIELD, schema, wire, input)? {
+                        const FIELD: &$crate::Field = &<$name as $crate::Fields>::SCHEMA.fields
+                            [$crate::macros::index_of::<$name>(stringify!($field))];
+                        match $crate::field::get(FIELD, schema, wire, input)? {
                             Some(value) => value,
-                            None => $crate::wire::macros::default_of!($ty $(, $default)?),
+                            None => $crate::default_of!($ty $(, $default)?),
                         }
                     },)*
-                    unknown_tags: $crate::wire::UnknownTags::default(),
+                    unknown_tags: $crate::UnknownTags::default(),
                 };
                 if wire.flexible {
-                    let mut tags = $crate::wire::tags::TagReader::new(schema, input)?;
+                    let mut tags = $crate::tags::TagReader::new(schema, input)?;
                     while let Some((tag, bytes)) = tags.next(schema, input)? {
                         $({
-                            const FIELD: &$crate::wire::Field = &<$name as $crate::wire::Fields>::SCHEMA.fields
-                                [$crate::wire::macros::index_of::<$name>(stringify!($field))];
+                            const FIELD: &$crate::Field = &<$name as $crate::Fields>::SCHEMA.fields
+                                [$crate::macros::index_of::<$name>(stringify!($field))];
                             if FIELD.tagged_as(tag, wire.version) {
-                                message.$field = $crate::wire::field::get_tagged(FIELD, schema, wire, bytes, input)?;
+                                message.$field = $crate::field::get_tagged(FIELD, schema, wire, bytes, input)?;
                                 continue;
                             }
                         })*
-                        $crate::wire::tags::keep(&mut message.unknown_tags, tag, bytes, schema, input)?;
+                        $crate::tags::keep(&mut message.unknown_tags, tag, bytes, schema, input)?;
                     }
                 }
                 Ok(message)
@@ -118,41 +125,45 @@ macro_rules! message {
 
             fn error_codes(&self, see: &mut impl FnMut(i16)) {
                 let _ = &see; // some structures have no fields
-                $($crate::wire::Value::error_codes(&self.$field, stringify!($field), see);)*
+                $($crate::Value::error_codes(&self.$field, stringify!($field), see);)*
             }
 
-            fn failed(code: $crate::base::ErrorCode) -> $name {
+            #[inline]
+            fn failed(code: $crate::macros::ErrorCode) -> $name {
                 #[allow(unused_mut)] // some structures have no fields
                 let (mut message, _) = ($name::default(), code);
                 $(if stringify!($field) == "error_code" {
-                    $crate::wire::Value::set_code(&mut message.$field, code.to_wire());
+                    $crate::Value::set_code(&mut message.$field, code.to_wire());
                 })*
                 message
             }
 
+            #[inline]
             fn throttle_time(&mut self) -> Option<&mut i32> {
                 $(if stringify!($field) == "throttle_time_ms" {
-                    return $crate::wire::Value::as_i32(&mut self.$field);
+                    return $crate::Value::as_i32(&mut self.$field);
                 })*
                 None
             }
         }
 
-        impl $crate::wire::Value for $name {
-            const TYPE: &'static $crate::wire::Type =
-                &$crate::wire::Type::Struct(<$name as $crate::wire::Fields>::SCHEMA);
-            fn put(&self, wire: $crate::wire::Wire, out: &mut $crate::wire::Encoder)
-                -> Result<(), $crate::wire::PutError>
+        impl $crate::Value for $name {
+            const TYPE: &'static $crate::Type =
+                &$crate::Type::Struct(<$name as $crate::Fields>::SCHEMA);
+            #[inline]
+            fn put(&self, wire: $crate::Wire, out: &mut $crate::Encoder)
+                -> Result<(), $crate::PutError>
             {
-                $crate::wire::Fields::put_fields(self, wire, out).map_err($crate::wire::PutError::Nested)
+                $crate::Fields::put_fields(self, wire, out).map_err($crate::PutError::Nested)
             }
-            fn get(wire: $crate::wire::Wire, input: &mut $crate::wire::Input)
-                -> Result<$name, $crate::wire::GetError>
+            #[inline]
+            fn get(wire: $crate::Wire, input: &mut $crate::Input)
+                -> Result<$name, $crate::GetError>
             {
-                <$name as $crate::wire::Fields>::get_fields(wire, input).map_err($crate::wire::GetError::Nested)
+                <$name as $crate::Fields>::get_fields(wire, input).map_err($crate::GetError::Nested)
             }
             fn error_codes(&self, _: &str, see: &mut impl FnMut(i16)) {
-                $crate::wire::Fields::error_codes(self, see);
+                $crate::Fields::error_codes(self, see);
             }
         }
     )*};
@@ -161,12 +172,12 @@ macro_rules! message {
 /// Connects a request to its response and its API.
 macro_rules! request {
     ($request:ident => $response:ident, $api:literal $key:literal, [$($versions:tt)*], flexible $flexible:literal) => {
-        impl $crate::wire::Request for $request {
+        impl $crate::Request for $request {
             type Response = $response;
-            const API: $crate::wire::Api = $crate::wire::Api {
+            const API: $crate::Api = $crate::Api {
                 key: $key,
                 name: $api,
-                versions: $crate::wire::macros::versions!($($versions)*),
+                versions: $crate::versions!($($versions)*),
                 flexible_from: $flexible,
             };
         }
@@ -174,19 +185,23 @@ macro_rules! request {
 }
 
 /// A version range, as written in brackets.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! versions {
     () => {
-        $crate::wire::Versions::NONE
+        $crate::Versions::NONE
     };
     ($min:literal ..) => {
-        $crate::wire::Versions { min: $min, max: i16::MAX }
+        $crate::Versions { min: $min, max: i16::MAX }
     };
     ($min:literal ..= $max:literal) => {
-        $crate::wire::Versions { min: $min, max: $max }
+        $crate::Versions { min: $min, max: $max }
     };
 }
 
 /// A field's declared default, or else its type's.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! default_of {
     ($ty:ty) => {
         <$ty as Default>::default()
@@ -197,6 +212,8 @@ macro_rules! default_of {
 }
 
 /// The default's source text for the schema.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! text_of {
     () => {
         None
@@ -207,12 +224,16 @@ macro_rules! text_of {
 }
 
 /// The tag for the schema.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! tag_of {
     () => { None };
-    ($tag:literal [$($tagged:tt)*]) => { Some(($tag, $crate::wire::macros::versions!($($tagged)*))) };
+    ($tag:literal [$($tagged:tt)*]) => { Some(($tag, $crate::versions!($($tagged)*))) };
 }
 
 /// A flag that is false if absent.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! flag_of {
     () => {
         false
@@ -222,12 +243,14 @@ macro_rules! flag_of {
     };
 }
 
-pub(crate) use {default_of, flag_of, message, request, tag_of, text_of, versions};
+pub(crate) use {message, request};
+
+pub use klog_base::ErrorCode;
 
 use super::Fields;
 
 /// The index of a field in its structure, computed at compile time.
-pub(crate) const fn index_of<T: Fields>(name: &str) -> usize {
+pub const fn index_of<T: Fields>(name: &str) -> usize {
     let (fields, name) = (T::SCHEMA.fields, name.as_bytes());
     let mut at = 0;
     while at < fields.len() {

@@ -26,7 +26,7 @@ pub trait Fields: Sized + Default + Clone + PartialEq + std::fmt::Debug {
     fn error_codes(&self, see: &mut impl FnMut(i16));
 
     /// The default, with this code in its field `error_code`.
-    fn failed(code: crate::base::ErrorCode) -> Self;
+    fn failed(code: klog_base::ErrorCode) -> Self;
 
     /// The field that says how long the client has to pause.
     fn throttle_time(&mut self) -> Option<&mut i32>;

@@ -8,7 +8,7 @@ use super::error::{Fault, LocatedFault};
 use super::input::Input;
 use super::schema::Schema;
 use super::value::{PutError, Value, Wire};
-use crate::base::{Cursor, put_uvarint};
+use klog_base::{Cursor, put_uvarint};
 
 /// The tag of what klog adds to Kafka's structures. Kafka counts its own tags from 0.
 const KLOG_TAG: u32 = 0x6b6c;
@@ -50,7 +50,7 @@ impl UnknownTags {
 }
 
 /// Adds an unknown field, within the memory limit of the input.
-pub(crate) fn keep(
+pub fn keep(
     tags: &mut UnknownTags,
     tag: u32,
     bytes: Bytes,
@@ -67,19 +67,19 @@ pub(crate) fn keep(
 }
 
 /// Collects a structure's tagged fields while the others are written.
-pub(crate) struct TagWriter<'a> {
+pub struct TagWriter<'a> {
     unknown: &'a [(u32, Bytes)],
     count: u32,
     body: BytesMut,
 }
 
 impl<'a> TagWriter<'a> {
-    pub(crate) fn new(unknown: &'a UnknownTags) -> TagWriter<'a> {
+    pub fn new(unknown: &'a UnknownTags) -> TagWriter<'a> {
         TagWriter { unknown: unknown.as_slice(), count: 0, body: BytesMut::new() }
     }
 
     /// Adds a field. Call in ascending order of tag.
-    pub(crate) fn put<T: Value>(
+    pub fn put<T: Value>(
         &mut self,
         tag: u32,
         value: &T,
@@ -107,7 +107,7 @@ impl<'a> TagWriter<'a> {
 
     /// Appends the collected fields. Versions that are not flexible have none.
     #[inline]
-    pub(crate) fn finish(&mut self, wire: Wire, out: &mut Encoder) {
+    pub fn finish(&mut self, wire: Wire, out: &mut Encoder) {
         if !wire.flexible {
             return;
         }
@@ -120,14 +120,14 @@ impl<'a> TagWriter<'a> {
 }
 
 /// Reads the tagged fields at the end of a structure.
-pub(crate) struct TagReader {
+pub struct TagReader {
     left: u32,
     last: Option<u32>,
 }
 
 impl TagReader {
     #[inline]
-    pub(crate) fn new(schema: &Schema, input: &mut Cursor) -> Result<TagReader, LocatedFault> {
+    pub fn new(schema: &Schema, input: &mut Cursor) -> Result<TagReader, LocatedFault> {
         let read = |input: &mut Cursor| {
             let count = input.uvarint()?;
             let left = input.remaining();
@@ -142,7 +142,7 @@ impl TagReader {
 
     /// The next field's tag and value.
     #[inline]
-    pub(crate) fn next(
+    pub fn next(
         &mut self,
         schema: &Schema,
         input: &mut Cursor,

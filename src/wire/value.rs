@@ -8,7 +8,7 @@ use super::error::Fault;
 use super::input::Input;
 use super::records::Records;
 use super::schema::Type;
-use crate::base::{TopicId, put_uvarint};
+use klog_base::{TopicId, put_uvarint};
 
 /// The longest string, also in versions whose lengths could express more.
 pub const MAX_STRING_BYTES: usize = i16::MAX as usize;

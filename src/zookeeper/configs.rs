@@ -6,10 +6,10 @@ use bytestring::ByteString;
 use serde::Deserialize;
 
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
-use crate::meta::ResourceKind;
-use crate::meta::records::cluster::ConfigRecord;
-use crate::meta::records::security::{ClientQuotaRecord, EntityData};
-use crate::quota::{EntityType, QuotaKey};
+use klog_meta::ResourceKind;
+use klog_meta::records::cluster::ConfigRecord;
+use klog_meta::records::security::{ClientQuotaRecord, EntityData};
+use klog_quota::{EntityType, QuotaKey};
 
 /// The name of a znode that is for all names without one of their own.
 const DEFAULT: &str = "<default>";

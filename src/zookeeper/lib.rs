@@ -30,7 +30,7 @@ pub use read::read;
 #[cfg(not(feature = "zookeeper"))]
 pub async fn read(
     _: &Ensemble,
-    _: impl FnMut() -> crate::base::TopicId,
+    _: impl FnMut() -> klog_base::TopicId,
 ) -> Result<OldCluster, ZooKeeperError> {
     Err(ZooKeeperError::NotBuilt)
 }

@@ -7,10 +7,10 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::{configs, topics, users};
-use crate::base::TopicId;
-use crate::meta::MetadataRecord;
-use crate::meta::ResourceKind;
-use crate::meta::records::cluster::ProducerIdsRecord;
+use klog_base::TopicId;
+use klog_meta::MetadataRecord;
+use klog_meta::ResourceKind;
+use klog_meta::records::cluster::ProducerIdsRecord;
 
 /// A znode's content.
 #[derive(Clone, Debug, Default)]

@@ -9,8 +9,8 @@ use zookeeper_client::{Acls, Client, CreateMode, CreateOptions, Error, SessionSt
 
 use super::Ensemble;
 use super::znodes;
-use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{Image, Topic};
+use klog_meta::records::topics::PartitionRecord;
+use klog_meta::{Image, Topic};
 
 /// ZooKeeper removes the znodes of a dead node after this time.
 const SESSION: Duration = Duration::from_secs(6);

@@ -6,7 +6,7 @@ use zookeeper_client::{Client, Error};
 
 use super::old_cluster::{OldCluster, Znode, Znodes};
 use super::{Ensemble, ZooKeeperError};
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 /// The znodes that a takeover needs, with all below them.
 const ROOTS: [&str; 8] = [

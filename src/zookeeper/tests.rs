@@ -1,11 +1,11 @@
 use super::*;
-use crate::auth::{Operation, PatternType, Permission, ResourceType};
-use crate::meta::records::cluster::ConfigRecord;
-use crate::meta::records::security::{
+use klog_auth::{Operation, PatternType, Permission, ResourceType};
+use klog_meta::records::cluster::ConfigRecord;
+use klog_meta::records::security::{
     AccessControlEntryRecord, ClientQuotaRecord, UserScramCredentialRecord,
 };
-use crate::meta::records::topics::{PartitionRecord, TopicRecord};
-use crate::meta::{Image, MetadataRecord as Record};
+use klog_meta::records::topics::{PartitionRecord, TopicRecord};
+use klog_meta::{Image, MetadataRecord as Record};
 
 const ID: &str = "AAAAAAAAAAAAAAAAAAAACQ";
 
@@ -93,7 +93,7 @@ fn znodes_become_records() {
     };
     let quota = |client: Option<Option<&str>>, key: &str, value| {
         let part = |entity_type: &'static str, name: Option<&str>| {
-            crate::meta::records::security::EntityData {
+            klog_meta::records::security::EntityData {
                 entity_type: entity_type.into(),
                 entity_name: name.map(Into::into),
                 ..Default::default()
@@ -121,8 +121,8 @@ fn znodes_become_records() {
             name: "CN=ann".into(),
             mechanism: 1,
             salt: "a".into(),
-            stored_key: crate::wire::SecretBytes("b".into()),
-            server_key: crate::wire::SecretBytes("c".into()),
+            stored_key: klog_wire::SecretBytes("b".into()),
+            server_key: klog_wire::SecretBytes("c".into()),
             iterations: 4096,
             ..Default::default()
         }

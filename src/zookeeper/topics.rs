@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
-use crate::base::{TopicId, TopicName};
-use crate::meta::records::topics::{PartitionRecord, TopicRecord};
+use klog_base::{TopicId, TopicName};
+use klog_meta::records::topics::{PartitionRecord, TopicRecord};
 
 const TOPICS: &str = "/brokers/topics";
 

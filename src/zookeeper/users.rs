@@ -7,13 +7,13 @@ use serde::Deserialize;
 
 use super::configs::{add_quotas, configs_in, decoded};
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
-use crate::auth::{
+use klog_auth::{
     Operation, PatternType, Permission, ResourceType, SaslMechanism, ScramCredential,
 };
-use crate::base::TopicId;
-use crate::meta::records::security::AccessControlEntryRecord;
-use crate::meta::scram_record;
-use crate::quota::EntityType;
+use klog_base::TopicId;
+use klog_meta::records::security::AccessControlEntryRecord;
+use klog_meta::scram_record;
+use klog_quota::EntityType;
 
 const USERS: &str = "/config/users";
 const TOKENS: &str = "/delegation_token/tokens";

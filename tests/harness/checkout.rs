@@ -21,6 +21,12 @@ pub fn binary() -> &'static str {
     &BINARY
 }
 
+/// Whether that klog is the full build, and not the everyday one.
+pub fn is_full_build() -> bool {
+    let version = klog().arg("--version").output().expect("klog runs").stdout;
+    !String::from_utf8_lossy(&version).contains("everyday build")
+}
+
 /// The program under test, without the developer's own settings.
 pub fn klog() -> Command {
     let mut command = Command::new(binary());

@@ -48,7 +48,7 @@ fn top_keeps_up_with_10_000_partitions_and_1_000_groups() {
     println!("a refresh every {refresh:.2?}, at {:.1} % of a core", share * 100.0);
     assert_speed!(refresh < Duration::from_millis(1050), "a refresh every {refresh:?}");
     // The promise is for a release. Without optimisation, decoding takes several times as long.
-    let limit = if cfg!(debug_assertions) { 0.25 } else { 0.1 };
+    let limit = if harness::checkout::is_full_build() { 0.1 } else { 0.25 };
     assert_speed!(share <= limit, "{share} of a core");
 }
 

@@ -1,4 +1,5 @@
-//! ARCHITECTURE.md matches the source: its module table lists the folders, imports follow the ranks, and the files that it names exist.
+//! The rules of ARCHITECTURE.md that the compiler cannot see: its table matches the manifests, pure crates do no I/O, folders
+//! import each other without a cycle, no command imports another, and the files that it names exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -8,71 +9,118 @@ use harness::checkout;
 
 /// Crates that only the command line may use.
 const TERMINAL_CRATES: [&str; 6] =
-    ["clap", "clap_complete", "clap_mangen", "comfy_table", "indicatif", "anyhow"];
+    ["clap", "clap_complete", "clap_mangen", "comfy-table", "indicatif", "anyhow"];
 
-/// Names that a pure module must not mention.
+/// Names that a pure crate must not mention.
 const IMPURE: [&str; 6] =
     ["tokio", "std::fs", "std::net", "SystemTime::now", "Instant::now", "rustix"];
 
+/// A row of the table of crates.
 #[derive(Debug, PartialEq)]
-struct Module {
+struct Crate {
     rank: u32,
-    pure: bool,
-}
-
-type Modules = BTreeMap<String, Module>;
-
-#[test]
-fn modules_import_only_lower_ranks() {
-    let modules = modules_in(&read("ARCHITECTURE.md"));
-    let violations: Vec<String> = sources(&modules)
-        .iter()
-        .flat_map(|(module, path)| {
-            let text = fs::read_to_string(path).expect("a source file is readable");
-            let shipped = if is_test_file(path) { "" } else { shipped(&text) };
-            upward(&modules, module, &text)
-                .into_iter()
-                .chain(impure(&modules, module, shipped))
-                .map(|found| format!("{}: {found}", path.display()))
-                .collect::<Vec<_>>()
-        })
-        .collect();
-    assert!(violations.is_empty(), "\n{}\n", violations.join("\n"));
+    folder: String,
+    is_pure: bool,
+    is_optimised: bool,
 }
 
 #[test]
-fn no_module_but_the_client_has_an_eighth_of_the_lines() {
-    let mut lines: BTreeMap<String, usize> = BTreeMap::new();
-    for (module, path) in sources(&modules_in(&read("ARCHITECTURE.md"))) {
-        *lines.entry(module).or_default() += fs::read_to_string(path).unwrap().lines().count();
+fn table_lists_every_crate() {
+    let folders = fs::read_dir(root().join("src")).expect("src is a folder");
+    let folders = folders.map(|entry| entry.expect("src is listable").path());
+    let names = folders.filter(|it| it.is_dir()).map(|it| it.file_name().unwrap().to_owned());
+    let names = names.map(|name| name.into_string().expect("a name in UTF-8"));
+    let names: BTreeSet<String> = names.chain(["cli".to_owned()]).collect();
+    assert_eq!(names, crates().into_keys().collect());
+}
+
+#[test]
+fn crates_depend_only_on_lower_ranks() {
+    let crates = crates();
+    let mut checked = 0;
+    for (name, row) in &crates {
+        let manifest = read(&format!("{}/Cargo.toml", row.folder));
+        let dependencies = manifest.split("[dependencies]").nth(1).unwrap_or_default();
+        for dependency in dependencies.lines().filter_map(|line| line.split(['.', ' ']).next()) {
+            if let Some(other) = dependency.strip_prefix("klog-") {
+                assert!(crates[other].rank < row.rank, "{name} depends on {other}");
+                checked += 1;
+            }
+            let is_allowed = name == "cli" || !TERMINAL_CRATES.contains(&dependency);
+            assert!(is_allowed, "{name} depends on {dependency}, which only the commands may use");
+        }
     }
-    lines.remove("bin/klog");
-    let limit = lines.values().sum::<usize>() / 8;
-    lines.retain(|module, lines| module != "client" && *lines > limit);
-    assert!(lines.is_empty(), "above {limit}: {lines:?}");
+    assert!(checked > 100, "only {checked} dependencies were found");
 }
 
 #[test]
-fn folders_inside_a_module_import_each_other_without_a_cycle() {
+fn table_marks_the_crates_that_the_everyday_build_optimises() {
+    let manifest = read("Cargo.toml");
+    let overrides = manifest.split("[profile.dev.package]").nth(1).expect("the overrides");
+    let overrides = overrides.lines().take_while(|line| !line.starts_with('['));
+    let optimised: BTreeSet<String> =
+        overrides.filter_map(|line| line.strip_prefix("klog-")).map(word).collect();
+    let marked = crates().into_iter().filter(|(_, row)| row.is_optimised).map(|(name, _)| name);
+    assert_eq!(optimised, marked.collect());
+}
+
+#[test]
+fn pure_crates_mention_no_io() {
+    let pure: Vec<Crate> = crates().into_values().filter(|row| row.is_pure).collect();
+    assert!(pure.len() > 10, "{pure:?}");
+    for (path, code) in pure.iter().flat_map(|row| shipped_sources(&row.folder)) {
+        let found = IMPURE.iter().find(|name| mentions(&code, name));
+        assert_eq!(found, None, "in {}", path.display());
+    }
+}
+
+#[test]
+fn every_crate_has_crate_docs() {
+    for Crate { folder, .. } in crates().into_values() {
+        assert!(read(&format!("{folder}/lib.rs")).starts_with("//!"), "{folder} has no docs");
+    }
+}
+
+#[test]
+fn folders_inside_a_crate_import_each_other_without_a_cycle() {
     let mut imports = BTreeSet::new();
-    for (module, path) in sources(&modules_in(&read("ARCHITECTURE.md"))) {
-        let top = root().join("src").join(&module);
-        let Ok(inner) = path.strip_prefix(&top) else { continue };
+    for Crate { folder, .. } in crates().into_values() {
+        let is_folder = |name: &str| root().join(&folder).join(name).is_dir();
+        let between = imports_below(&folder, "crate::").into_iter();
+        let between = between.filter(|(from, to)| is_folder(from) && is_folder(to));
+        imports.extend(between.map(|(a, b)| (format!("{folder}/{a}"), format!("{folder}/{b}"))));
+    }
+    assert!(imports.contains(&("src/node/fetch".into(), "src/node/authorization".into())));
+    assert_eq!(cycles(imports), BTreeSet::new());
+}
+
+#[test]
+fn no_command_imports_another() {
+    assert_eq!(imports_below("bin/klog/cmd", "crate::cmd::"), BTreeSet::new());
+}
+
+/// The pairs of modules directly below `folder` of which the first imports the second. `prefix` is
+/// the folder's absolute path in the code.
+fn imports_below(folder: &str, prefix: &str) -> BTreeSet<(String, String)> {
+    let top = root().join(folder);
+    let is_module = |name: &str| top.join(name).is_dir() || top.join(format!("{name}.rs")).exists();
+    let mut imports = BTreeSet::new();
+    for (path, code) in shipped_sources(folder) {
+        let inner = path.strip_prefix(&top).expect("a file in the folder").with_extension("");
         let parts: Vec<&str> = inner.iter().filter_map(|part| part.to_str()).collect();
-        let ([from, _, ..], false) = (&*parts, is_test_file(&path)) else { continue };
         let depth = parts.len() - usize::from(path.ends_with("mod.rs"));
-        let code = without_comments(shipped(&fs::read_to_string(&path).unwrap()));
-        for start in [format!("crate::{module}::"), "super::".repeat(depth)] {
+        if depth == 0 {
+            continue;
+        }
+        for start in [prefix.to_owned(), "super::".repeat(depth)] {
             let paths = code.split(&start).skip(1);
             let heads =
                 paths.flat_map(|it| it.strip_prefix('{').map_or(vec![word(it)], heads_of_group));
-            let folders = heads.filter(|to| !to.is_empty() && to != from && top.join(to).is_dir());
-            imports
-                .extend(folders.map(|to| (format!("{module}/{from}"), format!("{module}/{to}"))));
+            let others = heads.filter(|to| !to.is_empty() && to != parts[0] && is_module(to));
+            imports.extend(others.map(|to| (parts[0].to_owned(), to)));
         }
     }
-    assert!(imports.contains(&("api/handlers".into(), "api/authorization".into())));
-    assert_eq!(cycles(imports), BTreeSet::new());
+    imports
 }
 
 #[test]
@@ -93,56 +141,6 @@ fn cycles(mut imports: BTreeSet<(String, String)>) -> BTreeSet<(String, String)>
         imports.retain(|(_, to)| importing.contains(to));
     }
     imports
-}
-
-#[test]
-fn module_table_lists_every_folder() {
-    let modules = modules_in(&read("ARCHITECTURE.md"));
-    let mut folders: Vec<String> = fs::read_dir(root().join("src"))
-        .expect("src is a folder")
-        .map(|entry| entry.expect("src is listable"))
-        .filter(|entry| entry.path().is_dir())
-        .map(|entry| entry.file_name().into_string().expect("module names are UTF-8"))
-        .collect();
-    folders.push("bin/klog".to_owned());
-    folders.sort();
-    assert_eq!(folders, modules.keys().cloned().collect::<Vec<_>>());
-}
-
-#[test]
-fn every_module_has_module_docs() {
-    for module in modules_in(&read("ARCHITECTURE.md")).keys() {
-        let path = match module.as_str() {
-            "bin/klog" => "bin/klog/main.rs".to_owned(),
-            module => format!("src/{module}/mod.rs"),
-        };
-        assert!(read(&path).starts_with("//!"), "{path} has no module docs");
-    }
-}
-
-#[test]
-fn import_check_finds_violations() {
-    let modules =
-        modules_in("| 0 | `a` | x | pure |\n| 1 | `b` | x | I/O |\n| 1 | `c` | x | I/O |\n");
-    let check = |module: &str, text: &str| -> Vec<String> {
-        upward(&modules, module, text)
-            .into_iter()
-            .chain(impure(&modules, module, shipped(text)))
-            .collect()
-    };
-    let clean: Vec<String> = Vec::new();
-
-    assert_eq!(check("b", "use crate::a::Thing;\nuse crate::b::Own;"), clean);
-    assert_eq!(check("a", "use crate::b::Thing;"), ["a (rank 0) imports b (rank 1)"]);
-    assert_eq!(check("b", "fn f() -> crate::c::T {}"), ["b (rank 1) imports c (rank 1)"]);
-    assert_eq!(check("a", "use crate::{a::X, b::{self, Y}};"), ["a (rank 0) imports b (rank 1)"]);
-    assert_eq!(check("a", "use crate::{\n    c,\n};"), ["a (rank 0) imports c (rank 1)"]);
-    assert_eq!(check("b", "use crate::Reexported;"), ["b imports crate::Reexported, not a module"]);
-    assert_eq!(check("a", "// use crate::b::Thing;\n/// See crate::b."), clean);
-    assert_eq!(check("a", "use tokio::sync::Mutex;"), ["a is pure, but mentions tokio"]);
-    assert_eq!(check("a", "let t = Instant::now();"), ["a is pure, but mentions Instant::now"]);
-    assert_eq!(check("a", "fn x() {}\n#[cfg(test)]\nmod tests {\n use std::fs;\n}"), clean);
-    assert_eq!(check("b", "use clap::Parser;"), ["b mentions clap, which only bin/klog may use"]);
 }
 
 #[test]
@@ -177,51 +175,17 @@ fn links_between_documents_lead_to_files() {
     assert!(links > 10, "only {links} links were found");
 }
 
-/// Rows of the table: `| rank | `module` | … | pure or not |`.
-fn modules_in(page: &str) -> Modules {
-    page.lines()
-        .filter_map(|line| {
-            let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-            let [_, rank, module, .., io, _] = cells[..] else { return None };
-            let module = module.strip_prefix('`')?.strip_suffix('`')?;
-            Some((module.to_owned(), Module { rank: rank.parse().ok()?, pure: io == "pure" }))
-        })
-        .collect()
-}
-
-/// Imports of modules whose rank is not below that of `module`.
-fn upward(modules: &Modules, module: &str, text: &str) -> Vec<String> {
-    let rank = modules[module].rank;
-    let mut found: Vec<String> = imports(module, &without_comments(text))
-        .into_iter()
-        .filter(|import| import != module)
-        .filter_map(|import| match modules.get(&import) {
-            None => Some(format!("{module} imports crate::{import}, not a module")),
-            Some(other) if other.rank >= rank => {
-                Some(format!("{module} (rank {rank}) imports {import} (rank {})", other.rank))
-            }
-            Some(_) => None,
-        })
-        .collect();
-    found.dedup();
-    found
-}
-
-/// Mentions of I/O in a pure module, and of terminal crates outside `bin/klog`.
-fn impure(modules: &Modules, module: &str, text: &str) -> Vec<String> {
-    let code = without_comments(text);
-    let mut found = Vec::new();
-    if modules[module].pure {
-        let impure = IMPURE.iter().filter(|name| mentions(&code, name));
-        found.extend(impure.map(|name| format!("{module} is pure, but mentions {name}")));
-    }
-    if module != "bin/klog" {
-        let terminal = TERMINAL_CRATES.iter().filter(|name| mentions(&code, &format!("{name}::")));
-        found.extend(
-            terminal.map(|name| format!("{module} mentions {name}, which only bin/klog may use")),
-        );
-    }
-    found
+/// The rows of the table: `| rank | `name` | … | pure or not | optimised or not |`.
+fn crates() -> BTreeMap<String, Crate> {
+    let row = |line: &str| {
+        let cells: Vec<&str> = line.split('|').map(str::trim).collect();
+        let [_, rank, name, .., io, optimised, _] = cells[..] else { return None };
+        let name = name.strip_prefix('`')?.strip_suffix('`')?;
+        let folder = if name == "cli" { "bin/klog".to_owned() } else { format!("src/{name}") };
+        let (is_pure, is_optimised) = (io == "pure", !optimised.is_empty());
+        Some((name.to_owned(), Crate { rank: rank.parse().ok()?, folder, is_pure, is_optimised }))
+    };
+    read("ARCHITECTURE.md").lines().filter_map(row).collect()
 }
 
 /// The part of a source file above its tests.
@@ -231,24 +195,6 @@ fn shipped(text: &str) -> &str {
 
 fn is_test_file(path: &Path) -> bool {
     path.with_extension("").iter().any(|part| part.to_string_lossy().ends_with("tests"))
-}
-
-/// The first segment of every path that starts at the library's root, groups included.
-fn imports(module: &str, code: &str) -> Vec<String> {
-    let start = if module == "bin/klog" { "klog::" } else { "crate::" };
-    let mut found = Vec::new();
-    for (at, _) in code.match_indices(start) {
-        if code[..at].ends_with(is_word) || code[..at].ends_with(':') {
-            continue;
-        }
-        let path = &code[at + start.len()..];
-        match path.strip_prefix('{') {
-            Some(group) => found.extend(heads_of_group(group)),
-            None => found.push(word(path)),
-        }
-    }
-    found.retain(|import| !import.is_empty());
-    found
 }
 
 /// `a::X, b::{self, Y}, c};…` gives a, b, c.
@@ -284,14 +230,16 @@ fn without_comments(text: &str) -> String {
     code.collect::<Vec<_>>().join("\n")
 }
 
-/// Every source file with its module. `src/lib.rs` only lists the modules.
-fn sources(modules: &Modules) -> Vec<(String, PathBuf)> {
+/// The source files below a folder, without tests and comments.
+fn shipped_sources(folder: &str) -> Vec<(PathBuf, String)> {
     let mut found = Vec::new();
-    for module in modules.keys() {
-        let folder = if module == "bin/klog" { module.clone() } else { format!("src/{module}") };
-        walk(&root().join(folder), &mut |path| found.push((module.clone(), path)));
-    }
-    assert!(found.len() >= modules.len(), "too few source files were found");
+    walk(&root().join(folder), &mut |path| {
+        if !is_test_file(path.strip_prefix(root()).expect("a file of the checkout")) {
+            let text = fs::read_to_string(&path).expect("a source file is readable");
+            found.push((path, without_comments(shipped(&text))));
+        }
+    });
+    assert!(!found.is_empty(), "{folder} has no source files");
     found
 }
 

@@ -37,8 +37,8 @@ fn no_dependency_requires_a_newer_rust() {
 
 #[test]
 fn package_has_the_sources_and_no_test_data() {
-    let list = output_of(env!("CARGO"), &["package", "--list", "--allow-dirty"]);
-    for needed in ["Cargo.lock", "LICENSE", "README.md", "bin/klog/main.rs", "src/lib.rs"] {
+    let list = output_of(env!("CARGO"), &["package", "--list", "--package=klog", "--allow-dirty"]);
+    for needed in ["Cargo.lock", "LICENSE", "README.md", "bin/main.rs", "src/lib.rs"] {
         assert!(list.lines().any(|file| file == needed), "{needed} is missing");
     }
     let unwanted = [".ci/", "bench/", "fuzz/", "tests/"];

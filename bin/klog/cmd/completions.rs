@@ -31,13 +31,13 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         None => out.buffer().extend_from_slice(SETUP.as_bytes()),
         // These scripts ask klog for candidates, see `complete.rs`.
         Some(Shell::Bash) => {
-            out.buffer().extend_from_slice(include_bytes!("../../../completions/klog.bash"));
+            out.buffer().extend_from_slice(include_bytes!("../completions/klog.bash"));
         }
         Some(Shell::Zsh) => {
-            out.buffer().extend_from_slice(include_bytes!("../../../completions/_klog"));
+            out.buffer().extend_from_slice(include_bytes!("../completions/_klog"));
         }
         Some(Shell::Fish) => {
-            out.buffer().extend_from_slice(include_bytes!("../../../completions/klog.fish"));
+            out.buffer().extend_from_slice(include_bytes!("../completions/klog.fish"));
         }
         Some(shell) => {
             // clap writes in small pieces.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use klog::auth::{Acl, PatternType};
-use klog::client::Admin;
-use klog::quota::{EntityType, QuotaEntity};
+use klog_auth::{Acl, PatternType};
+use klog_client::Admin;
+use klog_quota::{EntityType, QuotaEntity};
 use regex::Regex;
 use serde_json::{Value, json};
 

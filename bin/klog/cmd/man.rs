@@ -51,7 +51,12 @@ const DEFINITIONS: &str = ".ie \\n(.g .ds Aq \\(aq\n.el .ds Aq '\n";
 
 fn page(command: &clap::Command) -> anyhow::Result<Vec<u8>> {
     let version = concat!("klog ", env!("CARGO_PKG_VERSION"));
-    let man = Man::new(command.clone()).source(version).manual("klog manual");
+    // Both builds print the same pages.
+    let page = match command.get_version() {
+        Some(_) => command.clone().version(env!("CARGO_PKG_VERSION")),
+        None => command.clone(),
+    };
+    let man = Man::new(page).source(version).manual("klog manual");
     let mut page = Vec::new();
     man.render_title(&mut page)?;
     man.render_name_section(&mut page)?;

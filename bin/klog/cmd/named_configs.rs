@@ -2,7 +2,7 @@
 //! the metrics of clients.
 
 use clap::builder::NonEmptyStringValueParser;
-use klog::client::{ConfigChange, ConfigOp, ConfigOwner, ConfigSource};
+use klog_client::{ConfigChange, ConfigOp, ConfigOwner, ConfigSource};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
 use clap::Subcommand;
-use klog::base::{decode_properties, quoted};
-use klog::client::{
+use klog_base::{decode_properties, quoted};
+use klog_client::{
     Admin, ClientConfig, PropertyError, Role, SaslMechanism, parse_properties, shared_properties,
 };
 use serde::Serialize;
@@ -184,7 +184,7 @@ impl Row for Property {
 
 /// A key that klog does not know may be a misspelt password.
 fn is_secret(key: &str, value: &str) -> bool {
-    let is_known = klog::registry::client::is_supported(key);
+    let is_known = klog_registry::client::is_supported(key);
     let entry = [(key.to_owned(), value.to_owned())];
     let problems = if is_known { None } else { shared_properties(Role::Admin, &entry).err() };
     if problems.iter().flatten().any(|it| matches!(it, PropertyError::Unknown { .. })) {
@@ -203,7 +203,7 @@ fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let invalid = || format!("{} is not valid", file.display());
     let entries = parse_properties(&decode_properties(&bytes).with_context(invalid)?);
-    let entries = entries.map_err(klog::client::Error::from).with_context(invalid)?;
+    let entries = entries.map_err(klog_client::Error::from).with_context(invalid)?;
     let property = |(key, value): (String, String)| {
         let value = (!is_secret(&key, &value)).then(|| value.trim().to_owned());
         Property { key, value }

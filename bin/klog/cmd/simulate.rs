@@ -6,7 +6,7 @@ use std::io::{BufWriter, Write as _};
 use std::time::Instant;
 
 use clap::ValueEnum;
-use klog::simulation::{Counts, Finding, Report, Subject, Trace};
+use klog_simulation::{Counts, Finding, Report, Subject, Trace};
 use serde::Serialize;
 
 use crate::exit::advise;

@@ -1,31 +1,6 @@
-//! Sizes, counts and times for people. Programs get raw numbers.
+//! Times for people. Programs get raw numbers.
 
 use super::is_narrow;
-
-/// A size in binary units: `512 B`, `1.5 MiB`.
-pub fn size(bytes: u64) -> String {
-    const UNITS: [&str; 6] = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-    if bytes < 1024 {
-        return format!("{bytes} B");
-    }
-    let mut value = bytes as f64;
-    let mut unit = "";
-    for name in UNITS {
-        // 1023.95 would be rounded to 1024.0.
-        if value < 1023.95 && !unit.is_empty() {
-            break;
-        }
-        value /= 1024.0;
-        unit = name;
-    }
-    format!("{value:.1} {unit}")
-}
-
-/// A number with its noun: `1 file`, `2 files`.
-pub fn count<N: std::fmt::Display + PartialEq + From<u8>>(number: N, thing: &str) -> String {
-    let s = if number == N::from(1) { "" } else { "s" };
-    format!("{number} {thing}{s}")
-}
 
 /// A time in ms since 1970 as local time with its zone; `-` for none. A narrow terminal gets no
 /// milliseconds, and no year in times of this year.
@@ -76,14 +51,6 @@ fn written(ms: Option<i64>, short: bool, now: jiff::Timestamp) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn sizes_have_one_decimal_of_the_largest_fitting_unit() {
-        let shown = [0, 1023, 1024, 1536, (1 << 20) - 1, 1 << 20, 5 << 40, u64::MAX].map(size);
-        let wanted =
-            ["0 B", "1023 B", "1.0 KiB", "1.5 KiB", "1.0 MiB", "1.0 MiB", "5.0 TiB", "16.0 EiB"];
-        assert_eq!(shown, wanted);
-    }
 
     #[test]
     fn timestamps_in_broker_messages_become_times() {

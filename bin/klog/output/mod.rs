@@ -10,7 +10,8 @@ mod stdout;
 mod table;
 mod terminal;
 
-pub use human::{count, local_time, size, with_times};
+pub use human::{local_time, with_times};
+pub use klog_base::{count, size};
 pub use outcome::{Failures, Outcome};
 pub use partitions::{Partitions, by_topic, in_short};
 pub use progress::Progress;

@@ -1,6 +1,6 @@
 //! Partitions grouped by topic, for output.
 
-use klog::base::TopicName;
+use klog_base::TopicName;
 use serde::Serialize;
 
 /// Partitions of one topic.

@@ -5,14 +5,15 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
-use klog::registry::client::RegistryClient;
-use klog::schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
-use klog::schema::{Format, Mismatch, Schema};
+use klog_registry::client::RegistryClient;
+use klog_schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
+use klog_schema::{Format, Mismatch, Schema};
 
 use super::{NamedSource, SchemaFile, no_registry};
 use crate::exit::{advise, usage};
 use crate::output::{count, message};
-use crate::record::{RecordView, printable_message};
+use klog_text::{Decoded, Origin, RecordView};
+use klog_base::{printable_message};
 
 /// A schema that could not be fetched is asked for again after this time.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -64,16 +65,6 @@ impl DecodeArgs {
             || !self.reference.is_empty()
     }
 }
-
-/// Where the schema of a decoded key or value came from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
-    Registry(SchemaId),
-    File,
-}
-
-/// For the key and the value: `Some` if it has become JSON.
-pub type Decoded = [Option<Origin>; 2];
 
 /// The key or the value.
 struct Side {

@@ -7,9 +7,9 @@ mod source;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klog::registry::client::{RegistryClient, RegistryError};
+use klog_registry::client::{RegistryClient, RegistryError};
 
-pub use self::decode::{DecodeArgs, Decoded, Decoder, Origin, is_framed};
+pub use self::decode::{DecodeArgs, Decoder, is_framed};
 pub use self::source::{FileOrSubject, NamedSource, SchemaFile, SubjectVersion};
 
 use crate::client_args::ClientArgs;
@@ -93,7 +93,7 @@ impl RegistryOnlyArgs {
             profile,
             timeout,
         };
-        let properties = Properties::gather(&client, klog::client::Role::Admin)?;
+        let properties = Properties::gather(&client, klog_client::Role::Admin)?;
         properties.check_typed()?;
         address.client(&client, &properties)
     }
@@ -109,7 +109,7 @@ pub fn no_registry(purpose: &str) -> anyhow::Error {
 /// Adds a hint to an error of a registry.
 pub fn explain(error: RegistryError) -> anyhow::Error {
     let hint = match &error {
-        RegistryError::Unreachable { cause: klog::net::HttpError::Insecure(_), .. } => {
+        RegistryError::Unreachable { cause: klog_net::HttpError::Insecure(_), .. } => {
             "-X schema.registry.ssl.ca.location=FILE trusts the registry's CA"
         }
         RegistryError::Unreachable { .. } | RegistryError::Foreign { .. } => {

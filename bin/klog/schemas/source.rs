@@ -5,11 +5,11 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::base::decode_text;
-use klog::registry::client::{Registered, RegistryClient, VersionChoice};
-use klog::registry::{Definition, Reference};
-use klog::schema::limits::MAX_SCHEMA_BYTES;
-use klog::schema::{Format, Import, InvalidSchema, Schema};
+use klog_base::decode_text;
+use klog_registry::client::{Registered, RegistryClient, VersionChoice};
+use klog_registry::{Definition, Reference};
+use klog_schema::limits::MAX_SCHEMA_BYTES;
+use klog_schema::{Format, Import, InvalidSchema, Schema};
 use serde_json::Value;
 
 use super::{explain, no_registry};
@@ -154,7 +154,7 @@ impl SchemaFile {
             Schema::parse(schema_type, &definition.schema, &imports).map_err(
                 |error| match &error {
                     InvalidSchema::MissingImport { name } => {
-                        let hint = format!("add --reference {}=SUBJECT", klog::base::quoted(name));
+                        let hint = format!("add --reference {}=SUBJECT", klog_base::quoted(name));
                         advise(error, hint)
                     }
                     _ => error.into(),

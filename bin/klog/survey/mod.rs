@@ -17,8 +17,8 @@ pub mod voters;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klog::base::ErrorCode;
-use klog::client::{
+use klog_base::ErrorCode;
+use klog_client::{
     Admin, Client, ClientError, ConnectionError, LogDir, QuorumDescription, Reassignment,
     RegisteredBroker, TopicDescription,
 };

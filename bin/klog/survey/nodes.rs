@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog::client::{QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
+use klog_client::{QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
 use serde::Serialize;
 
 use super::{Controllers, Survey, Told, address};

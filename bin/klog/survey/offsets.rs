@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use klog::base::TopicName;
-use klog::client::{Admin, GroupListing};
+use klog_base::TopicName;
+use klog_client::{Admin, GroupListing};
 use tokio::time::Instant;
 
 use super::{Survey, at_once};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog::client::{PartitionDescription, Reassignment, TopicDescription};
+use klog_client::{PartitionDescription, Reassignment, TopicDescription};
 use serde::Serialize;
 
 use crate::output::{Row, or_dash};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klog::client::{Admin, Client, ClientConfig, ClientError, ClusterDescription, ConnectionError};
+use klog_client::{Admin, Client, ClientConfig, ClientError, ClusterDescription, ConnectionError};
 
 pub use super::certificates::Certificate;
 use super::{at_once, certificates};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use klog::auth::{Acl, AclFilter};
-use klog::base::ErrorCode;
-use klog::client::{Admin, ClientError, ConfigEntry, ConfigResource};
+use klog_auth::{Acl, AclFilter};
+use klog_base::ErrorCode;
+use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource};
 
 use super::at_once;
 

@@ -1,6 +1,6 @@
 //! Findings about the quorum, beyond controllers that do not run.
 
-use klog::client::{QuorumDescription, QuorumReplica};
+use klog_client::{QuorumDescription, QuorumReplica};
 
 use super::Survey;
 

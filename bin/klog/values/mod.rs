@@ -1,7 +1,7 @@
 //! Values of options: durations, sizes, times, offsets, text with escapes. Every error shows a
 //! valid example.
 
-use klog::base::{InvalidTopicName, TopicName};
+use klog_base::{InvalidTopicName, TopicName};
 
 mod duration;
 mod offset;

@@ -133,7 +133,7 @@ pub fn no_time(why: TimeError, others: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog::base::Millis;
+    use klog_base::Millis;
 
     #[test]
     fn signed_number_moves_a_group_by_a_count() {

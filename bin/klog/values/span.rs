@@ -69,7 +69,7 @@ fn span<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog::base::Millis;
+    use klog_base::Millis;
 
     #[test]
     fn range_excludes_its_end_and_may_be_open() {

@@ -1,7 +1,7 @@
 //! Points in time: RFC 3339, a local date or time, `@UNIX_MS`, or `-15m` for 15 minutes ago.
 
 use jiff::civil;
-use klog::base::Millis;
+use klog_base::Millis;
 
 use super::duration;
 

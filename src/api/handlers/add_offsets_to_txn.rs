@@ -1,16 +1,16 @@
 //! AddOffsetsToTxn (key 25), v0 to v4. Adds a group's offsets to a transaction. v2:
 //! PRODUCER_FENCED.
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{ADD_GROUP, ADD_OFFSETS_TO_TRANSACTION};
-use crate::base::ErrorCode;
-use crate::coordinator::{Durable, InTransaction, until_durable};
-use crate::server::Reply;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
-use crate::wire::Fields as _;
-use crate::wire::add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{ADD_GROUP, ADD_OFFSETS_TO_TRANSACTION};
+use klog_base::ErrorCode;
+use klog_coordinator::{Durable, InTransaction, until_durable};
+use klog_server::Reply;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_wire::Fields as _;
+use klog_wire::add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
 
 pub fn handle(call: Call<AddOffsetsToTxnRequest>) -> Reply<AddOffsetsToTxnResponse> {
     let Call { node, version, request, .. } = call;

@@ -7,16 +7,16 @@
 
 use std::collections::HashSet;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
-use crate::base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
-use crate::coordinator::{Durable, InTransaction, until_durable};
-use crate::server::Reply;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
-use crate::wire::Fields as _;
-use crate::wire::add_partitions_to_txn::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
+use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
+use klog_coordinator::{Durable, InTransaction, until_durable};
+use klog_server::Reply;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_wire::Fields as _;
+use klog_wire::add_partitions_to_txn::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnRequest, AddPartitionsToTxnResponse,
     AddPartitionsToTxnResult, AddPartitionsToTxnTopic, AddPartitionsToTxnTopicResult,
     AddPartitionsToTxnTransaction,

@@ -1,11 +1,11 @@
 //! AllocateProducerIds (key 67), v0. A broker reserves a block of producer ids.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::Command;
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::Command;
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse};
 
 /// The size of a block, as in Kafka.
 const BLOCK: i32 = 1000;

@@ -2,14 +2,14 @@
 //! key or value with error 42, and changes nothing of that entity.
 
 use super::common::api_error::ApiError;
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::ALTER_QUOTAS;
-use crate::base::ErrorCode;
-use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
-use crate::server::Reply;
-use crate::wire::alter_client_quotas::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::ALTER_QUOTAS;
+use klog_base::ErrorCode;
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_server::Reply;
+use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, response,
 };
 

@@ -5,11 +5,11 @@
 use super::common::alter_resource::change_each;
 use super::common::api_error::ApiError;
 use super::common::config_entries::BROKER_LOGGER;
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::ConfigOp;
-use crate::server::Reply;
-use crate::wire::alter_configs::{AlterConfigsRequest, AlterConfigsResource, AlterConfigsResponse};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::ConfigOp;
+use klog_server::Reply;
+use klog_wire::alter_configs::{AlterConfigsRequest, AlterConfigsResource, AlterConfigsResponse};
 
 pub fn handle(call: Call<AlterConfigsRequest>) -> Reply<AlterConfigsResponse> {
     let Call { node, request, .. } = call;

@@ -10,14 +10,14 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::ALTER_LOG_DIRS;
-use crate::base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
-use crate::partition::dir_moves;
-use crate::server::Reply;
-use crate::wire::alter_replica_log_dirs::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::ALTER_LOG_DIRS;
+use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
+use klog_partition::dir_moves;
+use klog_server::Reply;
+use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsRequest,
     AlterReplicaLogDirsResponse,
 };

@@ -4,15 +4,15 @@
 use std::collections::HashMap;
 
 use super::common::share_groups::{check_group, initialize, message, to_its_end};
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::{ALTER_SHARE_OFFSET, ALTER_SHARE_OFFSETS};
-use crate::base::{ErrorCode, TopicId};
-use crate::coordinator::existing_partition;
-use crate::group::StatePartition;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::alter_share_group_offsets::{
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use crate::table::{ALTER_SHARE_OFFSET, ALTER_SHARE_OFFSETS};
+use klog_base::{ErrorCode, TopicId};
+use klog_coordinator::existing_partition;
+use klog_group::StatePartition;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::alter_share_group_offsets::{
     AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestTopic as Asked,
     AlterShareGroupOffsetsResponse, AlterShareGroupOffsetsResponsePartition as Partition,
     AlterShareGroupOffsetsResponseTopic as Topic,

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::ALTER_USERS;
-use crate::base::ErrorCode;
-use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
-use crate::server::Reply;
-use crate::wire::alter_user_scram_credentials::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::ALTER_USERS;
+use klog_base::ErrorCode;
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_server::Reply;
+use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
     AlterUserScramCredentialsResult,
 };

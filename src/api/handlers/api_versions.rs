@@ -7,16 +7,15 @@
 
 use bytestring::ByteString;
 
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::served::Served;
-use crate::base::ErrorCode;
-use crate::meta::BROKER_FEATURES;
-use crate::raft::KRAFT_VERSION;
-use crate::server::reply::frame;
-use crate::server::{Dispatched, Origin, Reply};
-use crate::wire::EncodeError;
-use crate::wire::api_versions::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::APIS;
+use klog_node::Served;
+use klog_base::ErrorCode;
+use klog_meta::BROKER_FEATURES;
+use klog_raft::KRAFT_VERSION;
+use klog_server::{Origin, Reply};
+use klog_wire::api_versions::{
     ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
 
@@ -91,10 +90,10 @@ pub fn handle(call: Call<ApiVersionsRequest>) -> Reply<ApiVersionsResponse> {
 fn api_keys(node: &Node, origin: &Origin) -> Vec<ApiVersion> {
     let api = |served: &Served| range(served.api.key, served.advertised_min, served.max);
     if origin.is_for_controller {
-        return Served::by_controllers().map(api).collect();
+        return Served::by_controllers(APIS).map(api).collect();
     }
     let has_metrics = node.config.metrics_listener.is_some();
-    let served = Served::by_brokers().filter(|it| has_metrics || !TELEMETRY.contains(&it.api.key));
+    let served = Served::by_brokers(APIS).filter(|it| has_metrics || !TELEMETRY.contains(&it.api.key));
     let served = served.map(api).collect();
     match &node.cluster {
         Some(cluster) => with_forwarded(served, &cluster.controller_versions()),
@@ -106,7 +105,7 @@ fn api_keys(node: &Node, origin: &Origin) -> Vec<ApiVersion> {
 /// a controller yet lists its own ones, as Kafka does: clients would take a missing API for an old broker.
 fn with_forwarded(mut served: Vec<ApiVersion>, forwarded: &[(i16, (i16, i16))]) -> Vec<ApiVersion> {
     if !forwarded.is_empty() {
-        let is_forwarded = |key: i16| Served::find(key).is_some_and(Served::is_forwarded);
+        let is_forwarded = |key: i16| Served::find(APIS, key).is_some_and(Served::is_forwarded);
         served.retain(|api| !is_forwarded(api.api_key));
         let forwarded = forwarded.iter().filter(|(key, _)| is_forwarded(*key));
         served.extend(forwarded.map(|(key, (min, max))| range(*key, *min, *max)));
@@ -117,16 +116,6 @@ fn with_forwarded(mut served: Vec<ApiVersion>, forwarded: &[(i16, (i16, i16))]) 
 
 fn range(api_key: i16, min_version: i16, max_version: i16) -> ApiVersion {
     ApiVersion { api_key, min_version, max_version, ..Default::default() }
-}
-
-/// The response to an unknown version.
-pub fn unsupported(own: &Served, correlation_id: i32) -> Result<Dispatched, EncodeError> {
-    let response = ApiVersionsResponse {
-        error_code: ErrorCode::UnsupportedVersion.to_wire(),
-        api_keys: vec![range(own.api.key, own.advertised_min, own.max)],
-        ..Default::default()
-    };
-    Ok(Dispatched::Ready(frame::<ApiVersionsRequest>(&response.into(), 0, correlation_id)?))
 }
 
 /// `[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?`

@@ -1,10 +1,10 @@
 //! AssignReplicasToDirs (key 73), v0. A broker reports the log directories of its replicas.
 
 use super::common::cluster_command::{code_of, submit};
-use crate::api::dispatch::Call;
-use crate::meta::{ClusterAnswer, ClusterCommand};
-use crate::server::Reply;
-use crate::wire::assign_replicas_to_dirs::{
+use klog_node::Call;
+use klog_meta::{ClusterAnswer, ClusterCommand};
+use klog_server::Reply;
+use klog_wire::assign_replicas_to_dirs::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
 };
 

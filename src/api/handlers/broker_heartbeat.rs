@@ -1,13 +1,13 @@
 //! BrokerHeartbeat (key 63), v0 to v2. Keeps the broker's session, and moves it towards its
 //! target state: unfenced, fenced, or shut down.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::asks_for_probes;
-use crate::quorum::MetadataStore;
-use crate::server::Reply;
-use crate::wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
-use crate::wire::{Fields as _, UnknownTags};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::asks_for_probes;
+use klog_quorum::MetadataStore;
+use klog_server::Reply;
+use klog_wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
+use klog_wire::{Fields as _, UnknownTags};
 
 pub fn handle(call: Call<BrokerHeartbeatRequest>) -> Reply<BrokerHeartbeatResponse> {
     let Call { node, origin, request, .. } = call;

@@ -1,15 +1,15 @@
 //! BrokerRegistration (key 62), v0 to v4. Answers once the registration is committed. The broker is
 //! fenced until its first heartbeat that asks for more.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::controller::Controller;
-use crate::meta::records::nodes::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
-use crate::meta::{ClusterAnswer, ClusterCommand, Joining, proven_epoch};
-use crate::quorum::MetadataStore;
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_controller::Controller;
+use klog_meta::records::nodes::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
+use klog_meta::{ClusterAnswer, ClusterCommand, Joining, proven_epoch};
+use klog_quorum::MetadataStore;
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse};
 
 pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistrationResponse> {
     let Call { node, request, .. } = call;

@@ -4,21 +4,22 @@
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{DESCRIBE_ASSIGNMENT, DESCRIBE_CONSUMERS};
-use crate::auth::ResourceType;
-use crate::base::ErrorCode;
-use crate::coordinator::{Durable, GroupDescription};
-use crate::group::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{DESCRIBE_ASSIGNMENT, DESCRIBE_CONSUMERS};
+use klog_auth::ResourceType;
+use klog_base::ErrorCode;
+use klog_coordinator::{Durable, GroupDescription};
+use klog_group::{
     ConsumerGroupDescription, ConsumerGroupError, ConsumerMemberDescription, PartitionsById,
 };
-use crate::meta::Image;
-use crate::server::Reply;
-use crate::wire::consumer_group_describe::{
+use klog_meta::Image;
+use klog_server::Reply;
+use klog_wire::consumer_group_describe::{
     Assignment, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DescribedGroup,
     DescribedGroup as ConsumerGroup, Member, TopicPartitions,
 };
@@ -42,7 +43,7 @@ pub fn handle(call: Call<ConsumerGroupDescribeRequest>) -> Reply<ConsumerGroupDe
         });
     }
     let response = ConsumerGroupDescribeResponse { groups, ..Default::default() };
-    Reply::once_durable(waits, response, |response, code| {
+    once_durable(waits, response, |response, code| {
         let refused = || ConsumerGroupError::new(code, String::new());
         let groups = response.groups.into_iter().map(|group| failed(group.group_id, refused()));
         ConsumerGroupDescribeResponse { groups: groups.collect(), ..Default::default() }

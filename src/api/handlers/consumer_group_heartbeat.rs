@@ -5,14 +5,15 @@
 
 use bytestring::ByteString;
 
+use crate::handlers::common::durable_reply::once_durable;
 use super::join_group::new_member_id;
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{CONSUMER_HEARTBEAT, SUBSCRIBE};
-use crate::base::ErrorCode;
-use crate::group::{ConsumerGroupError, Heartbeat, HeartbeatReply, PartitionsById, is_blank};
-use crate::server::Reply;
-use crate::wire::consumer_group_heartbeat::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{CONSUMER_HEARTBEAT, SUBSCRIBE};
+use klog_base::ErrorCode;
+use klog_group::{ConsumerGroupError, Heartbeat, HeartbeatReply, PartitionsById, is_blank};
+use klog_server::Reply;
+use klog_wire::consumer_group_heartbeat::{
     Assignment, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, TopicPartitions,
 };
 
@@ -35,7 +36,7 @@ pub fn handle(call: Call<ConsumerGroupHeartbeatRequest>) -> Reply<ConsumerGroupH
     let is_seen = |topic: &str| access.as_ref().is_none_or(|it| it.permits(SUBSCRIBE, topic));
     match node.groups.consumer_heartbeat(&group, read(call), &is_seen) {
         Ok((beaten, durable)) => {
-            Reply::once_durable(durable, respond(beaten, interval), |_, code| {
+            once_durable(durable, respond(beaten, interval), |_, code| {
                 refuse(ConsumerGroupError::new(code, String::new()))
             })
         }

@@ -1,10 +1,10 @@
 //! ControllerRegistration (key 70), v0. Each controller registers itself with the active one (KIP-919).
 
 use super::common::cluster_command::{code_of, submit};
-use crate::api::dispatch::Call;
-use crate::meta::ClusterCommand;
-use crate::server::Reply;
-use crate::wire::controller_registration::{
+use klog_node::Call;
+use klog_meta::ClusterCommand;
+use klog_server::Reply;
+use klog_wire::controller_registration::{
     ControllerRegistrationRequest, ControllerRegistrationResponse,
 };
 

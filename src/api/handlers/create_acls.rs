@@ -3,17 +3,17 @@
 
 use super::common::acl_filter::check_enabled;
 use super::common::api_error::{ApiError, error_fields};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::CREATE_ACLS;
-use crate::auth::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::CREATE_ACLS;
+use klog_auth::{
     Acl, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternType, Permission, Principal,
     ResourceType,
 };
-use crate::base::{ErrorCode, TopicId};
-use crate::meta::{AclCommand, Command};
-use crate::server::Reply;
-use crate::wire::create_acls::{
+use klog_base::{ErrorCode, TopicId};
+use klog_meta::{AclCommand, Command};
+use klog_server::Reply;
+use klog_wire::create_acls::{
     AclCreation, AclCreationResult, CreateAclsRequest, CreateAclsResponse,
 };
 

@@ -2,15 +2,15 @@
 //! (KIP-48). Only for clients that have logged in, or that have a certificate.
 
 use super::common::tokens::{NO_TIME, check_client, submit};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::CREATE_TOKEN;
-use crate::auth::{Principal, token_hmac};
-use crate::base::{Secret, TopicId};
-use crate::meta::{NewToken, TokenChange};
-use crate::server::Reply;
-use crate::wire::SecretBytes;
-use crate::wire::create_delegation_token::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::CREATE_TOKEN;
+use klog_auth::{Principal, token_hmac};
+use klog_base::{Secret, TopicId};
+use klog_meta::{NewToken, TokenChange};
+use klog_server::Reply;
+use klog_wire::SecretBytes;
+use klog_wire::create_delegation_token::{
     CreateDelegationTokenRequest, CreateDelegationTokenResponse,
 };
 
@@ -56,7 +56,7 @@ pub fn handle(call: Call<CreateDelegationTokenRequest>) -> Reply<CreateDelegatio
         return Reply::ready(response);
     }
     let renewers = request.renewers.into_iter();
-    let renewer = |it: crate::wire::create_delegation_token::CreatableRenewers| Principal {
+    let renewer = |it: klog_wire::create_delegation_token::CreatableRenewers| Principal {
         kind: it.principal_type,
         name: it.principal_name,
     };

@@ -7,16 +7,16 @@ use std::sync::Arc;
 
 use super::common::api_error::{ApiError, error_fields};
 use super::common::mutation_quota::MutationQuota;
-use crate::api::authorization::{
+use crate::authorization::{
     Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::CREATE_PARTITIONS;
-use crate::base::{ErrorCode, TopicId};
-use crate::meta::{Command, MorePartitions, Refused};
-use crate::server::Reply;
-use crate::wire::create_partitions::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::CREATE_PARTITIONS;
+use klog_base::{ErrorCode, TopicId};
+use klog_meta::{Command, MorePartitions, Refused};
+use klog_server::Reply;
+use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
     CreatePartitionsTopicResult,
 };

@@ -10,22 +10,22 @@ use std::sync::Arc;
 use super::common::api_error::{ApiError, error_fields};
 use super::common::config_entries::topic_entries;
 use super::common::mutation_quota::MutationQuota;
-use crate::api::authorization::{
+use crate::authorization::{
     Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
-use crate::auth::CLUSTER_NAME;
-use crate::base::{ErrorCode, TopicId};
-use crate::config::{RESTORE_FROM, TopicConfig};
-use crate::meta::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
+use klog_auth::CLUSTER_NAME;
+use klog_base::{ErrorCode, TopicId};
+use klog_config::{RESTORE_FROM, TopicConfig};
+use klog_meta::{
     Command, ConfigScope, Image, MAX_NEW_PARTITIONS, NewTopic, Refused, check_new_topic,
     topic_defaults,
 };
-use crate::quorum::METADATA_TOPIC;
-use crate::server::Reply;
-use crate::wire::create_topics::{
+use klog_quorum::METADATA_TOPIC;
+use klog_server::Reply;
+use klog_wire::create_topics::{
     CreatableTopic, CreatableTopicConfigs, CreatableTopicResult, CreateTopicsRequest,
     CreateTopicsResponse,
 };

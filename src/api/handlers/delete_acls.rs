@@ -3,13 +3,13 @@
 
 use super::common::acl_filter::{check_enabled, parse};
 use super::common::api_error::{ApiError, error_fields};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::DELETE_ACLS;
-use crate::auth::{Acl, AclFilter};
-use crate::meta::{AclCommand, Answer, Command};
-use crate::server::Reply;
-use crate::wire::delete_acls::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::DELETE_ACLS;
+use klog_auth::{Acl, AclFilter};
+use klog_meta::{AclCommand, Answer, Command};
+use klog_server::Reply;
+use klog_wire::delete_acls::{
     DeleteAclsFilterResult, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,
 };
 

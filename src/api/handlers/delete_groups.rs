@@ -5,14 +5,14 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::common::share_groups::to_its_end;
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::DELETE_GROUP;
-use crate::base::ErrorCode;
-use crate::coordinator::until_durable;
-use crate::server::Reply;
-use crate::wire::delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse};
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::DELETE_GROUP;
+use klog_base::ErrorCode;
+use klog_coordinator::until_durable;
+use klog_server::Reply;
+use klog_wire::delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse};
 
 pub fn handle(call: Call<DeleteGroupsRequest>) -> Reply<DeleteGroupsResponse> {
     let Call { node, request, .. } = call;

@@ -11,16 +11,16 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::common::partition_lookup;
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::DELETE_RECORDS;
-use crate::base::{ErrorCode, Millis, Offset, millis, with_causes};
-use crate::log::ReadError;
-use crate::partition::{DeletionReport, Partition, Waiter, WakeOn};
-use crate::server::Reply;
-use crate::wire::delete_records::{
+use klog_node::partition_lookup;
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::DELETE_RECORDS;
+use klog_base::{ErrorCode, Millis, Offset, millis, with_causes};
+use klog_log::ReadError;
+use klog_partition::{DeletionReport, Partition, Waiter, WakeOn};
+use klog_server::Reply;
+use klog_wire::delete_records::{
     DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsRequest,
     DeleteRecordsResponse, DeleteRecordsTopic, DeleteRecordsTopicResult,
 };

@@ -2,13 +2,13 @@
 //! group has not read is UNKNOWN_TOPIC_OR_PARTITION.
 
 use super::common::share_groups::{check_group, message, to_its_end};
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::{DELETE_SHARE_OFFSET, DELETE_SHARE_OFFSETS};
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::delete_share_group_offsets::{
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use crate::table::{DELETE_SHARE_OFFSET, DELETE_SHARE_OFFSETS};
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::delete_share_group_offsets::{
     DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequestTopic as Asked,
     DeleteShareGroupOffsetsResponse, DeleteShareGroupOffsetsResponseTopic as Topic,
 };

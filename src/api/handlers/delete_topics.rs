@@ -8,17 +8,17 @@ use std::sync::Arc;
 
 use super::common::api_error::{ApiError, error_fields};
 use super::common::mutation_quota::MutationQuota;
-use crate::api::authorization::{
+use crate::authorization::{
     Access, Checked, Guarded, Pass, keep_first, repeated, take_refused, unless_repeated,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
-use crate::auth::CLUSTER_NAME;
-use crate::base::{ErrorCode, TopicId};
-use crate::meta::{Command, Image, Refused, Topic, TrashTime};
-use crate::server::Reply;
-use crate::wire::delete_topics::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
+use klog_auth::CLUSTER_NAME;
+use klog_base::{ErrorCode, TopicId};
+use klog_meta::{Command, Image, Refused, Topic, TrashTime};
+use klog_server::Reply;
+use klog_wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,
 };
 

@@ -7,10 +7,10 @@ use bytestring::ByteString;
 
 use super::common::acl_filter;
 use super::common::api_error::error_fields;
-use crate::api::dispatch::Call;
-use crate::auth::{Acl, PatternType, ResourceType};
-use crate::server::Reply;
-use crate::wire::describe_acls::{
+use klog_node::Call;
+use klog_auth::{Acl, PatternType, ResourceType};
+use klog_server::Reply;
+use klog_wire::describe_acls::{
     AclDescription, DescribeAclsRequest, DescribeAclsResource, DescribeAclsResponse,
 };
 

@@ -4,12 +4,12 @@
 use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::Image;
-use crate::quota::EntityType;
-use crate::server::Reply;
-use crate::wire::describe_client_quotas::{
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::Image;
+use klog_quota::EntityType;
+use klog_server::Reply;
+use klog_wire::describe_client_quotas::{
     ComponentData, DescribeClientQuotasRequest, DescribeClientQuotasResponse, EntityData,
     EntryData, ValueData,
 };
@@ -84,7 +84,7 @@ fn find(image: &Image, filter: &[(EntityType, Match)], strict: bool) -> Vec<Entr
         if !filter.iter().all(is_wanted) || strict && record.entity.len() != filter.len() {
             continue;
         }
-        let part = |part: &crate::meta::records::security::EntityData| EntityData {
+        let part = |part: &klog_meta::records::security::EntityData| EntityData {
             entity_type: part.entity_type.clone(),
             entity_name: part.entity_name.clone(),
             ..Default::default()

@@ -3,21 +3,21 @@
 
 use std::collections::BTreeMap;
 
-use crate::api::authorization::{Access, CLUSTER_OPERATIONS, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{FIND_CONTROLLERS, SEE_CONTROLLERS};
-use crate::auth::CLUSTER_NAME;
-use crate::base::ErrorCode;
-use crate::controller::Controller;
-use crate::meta::records::nodes::ControllerEndpoint;
-use crate::quorum::CONTROLLERS;
-use crate::raft::Endpoints;
-use crate::server::Reply;
-use crate::server::endpoints::endpoint;
-use crate::wire::describe_cluster::{
+use crate::authorization::{Access, CLUSTER_OPERATIONS, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{FIND_CONTROLLERS, SEE_CONTROLLERS};
+use klog_auth::CLUSTER_NAME;
+use klog_base::ErrorCode;
+use klog_controller::Controller;
+use klog_meta::records::nodes::ControllerEndpoint;
+use klog_quorum::CONTROLLERS;
+use klog_raft::Endpoints;
+use klog_server::Reply;
+use klog_server::endpoints::endpoint;
+use klog_wire::describe_cluster::{
     DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse,
 };
-use crate::wire::{Fields as _, UnknownTags};
+use klog_wire::{Fields as _, UnknownTags};
 
 const BROKERS: i8 = 1;
 
@@ -133,7 +133,7 @@ impl Guarded for DescribeClusterRequest {
         }
         let access = access.clone();
         Checked::partly(move |response: &mut DescribeClusterResponse| {
-            response.cluster_authorized_operations = access.cluster_operations();
+            response.cluster_authorized_operations = access.cluster_operations(crate::table::SEE_CLUSTER);
         })
     }
 }

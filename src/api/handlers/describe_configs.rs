@@ -11,13 +11,13 @@ use super::common::config_entries::{
     check_group, client_metrics_entries, dynamic_defaults, group_entries, topic_entries,
 };
 use super::common::trash;
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::config::Kind;
-use crate::meta::{ConfigResource, GROUP_RESOURCE as GROUP};
-use crate::server::Reply;
-use crate::wire::describe_configs::{
+use klog_node::Call;
+use klog_node::Node;
+use klog_base::ErrorCode;
+use klog_config::Kind;
+use klog_meta::{ConfigResource, GROUP_RESOURCE as GROUP};
+use klog_server::Reply;
+use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,
     DescribeConfigsResponse, DescribeConfigsResult, DescribeConfigsSynonym,
 };

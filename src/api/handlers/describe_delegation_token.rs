@@ -2,15 +2,15 @@
 //! log in with them (KIP-48). `authorization` takes out those that the client may not see.
 
 use super::common::tokens::{check_client, principal};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{DESCRIBE_OWNER, DESCRIBE_TOKEN};
-use crate::auth::{Principal, token_hmac};
-use crate::base::{ErrorCode, Secret};
-use crate::meta::records::security::DelegationTokenRecord;
-use crate::server::Reply;
-use crate::wire::SecretBytes;
-use crate::wire::describe_delegation_token::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{DESCRIBE_OWNER, DESCRIBE_TOKEN};
+use klog_auth::{Principal, token_hmac};
+use klog_base::{ErrorCode, Secret};
+use klog_meta::records::security::DelegationTokenRecord;
+use klog_server::Reply;
+use klog_wire::SecretBytes;
+use klog_wire::describe_delegation_token::{
     DescribeDelegationTokenRequest, DescribeDelegationTokenResponse, DescribedDelegationToken,
     DescribedDelegationTokenRenewer,
 };
@@ -30,7 +30,7 @@ pub fn handle(
         return refused(ErrorCode::DelegationTokenAuthDisabled);
     };
     let owners = request.owners.map(|owners| -> Vec<String> {
-        let owner = |it: &crate::wire::describe_delegation_token::DescribeDelegationTokenOwner| {
+        let owner = |it: &klog_wire::describe_delegation_token::DescribeDelegationTokenOwner| {
             format!("{}:{}", it.principal_type, it.principal_name)
         };
         owners.iter().map(owner).collect()

@@ -3,16 +3,17 @@
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use crate::api::dispatch::Call;
-use crate::api::table::DESCRIBE_GROUP;
-use crate::auth::ResourceType;
-use crate::base::ErrorCode;
-use crate::coordinator::GroupDescription as Description;
-use crate::server::Reply;
-use crate::wire::describe_groups::{
+use klog_node::Call;
+use crate::table::DESCRIBE_GROUP;
+use klog_auth::ResourceType;
+use klog_base::ErrorCode;
+use klog_coordinator::GroupDescription as Description;
+use klog_server::Reply;
+use klog_wire::describe_groups::{
     DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup, DescribedGroupMember,
 };
 
@@ -30,7 +31,7 @@ pub fn handle(call: Call<DescribeGroupsRequest>) -> Reply<DescribeGroupsResponse
         groups.push(DescribedGroup { authorized_operations: operations, ..described });
     }
     let response = DescribeGroupsResponse { groups, ..Default::default() };
-    Reply::once_durable(waits, response, |response, code| {
+    once_durable(waits, response, |response, code| {
         let groups = response.groups.into_iter().map(|group| failed(group.group_id, code));
         DescribeGroupsResponse { groups: groups.collect(), ..Default::default() }
     })

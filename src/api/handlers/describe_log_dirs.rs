@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::log::{Log, LogDir};
-use crate::partition::{FutureLog, Partition};
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::describe_log_dirs::{
+use klog_node::Call;
+use klog_node::Node;
+use klog_base::ErrorCode;
+use klog_log::{Log, LogDir};
+use klog_partition::{FutureLog, Partition};
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::describe_log_dirs::{
     DescribableLogDirTopic, DescribeLogDirsPartition, DescribeLogDirsRequest,
     DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
 };

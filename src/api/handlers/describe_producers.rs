@@ -1,14 +1,14 @@
 //! DescribeProducers (key 61), v0. The active producers of a partition, with their last sequence
 //! numbers (KIP-664). Followers answer too.
 
-use super::common::partition_lookup;
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::DESCRIBE_PRODUCERS;
-use crate::base::ErrorCode;
-use crate::partition::Partition;
-use crate::server::Reply;
-use crate::wire::describe_producers::{
+use klog_node::partition_lookup;
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use crate::table::DESCRIBE_PRODUCERS;
+use klog_base::ErrorCode;
+use klog_partition::Partition;
+use klog_server::Reply;
+use klog_wire::describe_producers::{
     DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState,
     TopicRequest, TopicResponse,
 };
@@ -36,7 +36,7 @@ pub fn handle(call: Call<DescribeProducersRequest>) -> Reply<DescribeProducersRe
 
 fn describe(partition_index: i32, partition: &Partition) -> PartitionResponse {
     let log = partition.log();
-    let state = |(id, producer): (i64, &crate::log::ProducerStateEntry)| ProducerState {
+    let state = |(id, producer): (i64, &klog_log::ProducerStateEntry)| ProducerState {
         producer_id: id,
         producer_epoch: i32::from(producer.epoch),
         last_sequence: producer.last_sequence(),

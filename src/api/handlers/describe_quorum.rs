@@ -2,13 +2,13 @@
 //! `__cluster_metadata` (KIP-595). Any other partition is error 3. v1: the times of the last fetch
 //! (KIP-836); v2: directories and addresses (KIP-853).
 
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::{ErrorCode, TopicId};
-use crate::quorum::{METADATA_TOPIC, QuorumView, ReplicaView};
-use crate::raft::{Endpoints, ReplicaKey};
-use crate::server::Reply;
-use crate::wire::describe_quorum::{
+use klog_node::Call;
+use klog_node::Node;
+use klog_base::{ErrorCode, TopicId};
+use klog_quorum::{METADATA_TOPIC, QuorumView, ReplicaView};
+use klog_raft::{Endpoints, ReplicaKey};
+use klog_server::Reply;
+use klog_wire::describe_quorum::{
     DescribeQuorumRequest, DescribeQuorumResponse, Listener, Node as Voter, PartitionData,
     ReplicaState, TopicData,
 };

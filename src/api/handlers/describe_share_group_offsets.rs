@@ -5,16 +5,16 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::common::share_groups::{check_group, message};
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{DESCRIBE_SHARE_OFFSET, DESCRIBE_SHARE_OFFSETS};
-use crate::base::ErrorCode;
-use crate::group::ConsumerGroupError;
-use crate::server::Reply;
-use crate::share::ShareKey;
-use crate::wire::Fields;
-use crate::wire::describe_share_group_offsets::{
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{DESCRIBE_SHARE_OFFSET, DESCRIBE_SHARE_OFFSETS};
+use klog_base::ErrorCode;
+use klog_group::ConsumerGroupError;
+use klog_server::Reply;
+use klog_share::ShareKey;
+use klog_wire::Fields;
+use klog_wire::describe_share_group_offsets::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup as Asked,
     DescribeShareGroupOffsetsRequestTopic as AskedTopic, DescribeShareGroupOffsetsResponse,
     DescribeShareGroupOffsetsResponseGroup as Group,

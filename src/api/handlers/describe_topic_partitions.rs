@@ -6,15 +6,15 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::metadata::offline_replicas;
-use crate::api::authorization::{Access, Checked, Guarded, TOPIC_OPERATIONS, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::DESCRIBE_TOPIC;
-use crate::auth::ResourceType;
-use crate::base::{ErrorCode, TopicName};
-use crate::meta::{Image, Topic};
-use crate::server::Reply;
-use crate::wire::describe_topic_partitions::{
+use crate::authorization::{Access, Checked, Guarded, TOPIC_OPERATIONS, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::DESCRIBE_TOPIC;
+use klog_auth::ResourceType;
+use klog_base::{ErrorCode, TopicName};
+use klog_meta::{Image, Topic};
+use klog_server::Reply;
+use klog_wire::describe_topic_partitions::{
     Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
     DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic, TopicRequest,
 };

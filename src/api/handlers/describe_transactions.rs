@@ -2,13 +2,14 @@
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::{DESCRIBE_TRANSACTION, DESCRIBE_TRANSACTION_TOPIC};
-use crate::base::{ErrorCode, TopicName, group_by_topic};
-use crate::server::Reply;
-use crate::txn::Transaction;
-use crate::wire::describe_transactions::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use crate::table::{DESCRIBE_TRANSACTION, DESCRIBE_TRANSACTION_TOPIC};
+use klog_base::{ErrorCode, TopicName, group_by_topic};
+use klog_server::Reply;
+use klog_txn::Transaction;
+use klog_wire::describe_transactions::{
     DescribeTransactionsRequest, DescribeTransactionsResponse, TopicData, TransactionState,
 };
 
@@ -24,7 +25,7 @@ pub fn handle(call: Call<DescribeTransactionsRequest>) -> Reply<DescribeTransact
     };
     let transaction_states = request.transactional_ids.into_iter().map(describe).collect();
     let response = DescribeTransactionsResponse { transaction_states, ..Default::default() };
-    Reply::once_durable(waits, response, |response, code| {
+    once_durable(waits, response, |response, code| {
         let states = response.transaction_states.into_iter();
         let transaction_states = states.map(|one| failed(one.transactional_id, code)).collect();
         DescribeTransactionsResponse { transaction_states, ..Default::default() }

@@ -3,13 +3,13 @@
 
 use bytestring::ByteString;
 
-use crate::api::authorization::repeated;
-use crate::api::dispatch::Call;
-use crate::auth::SaslMechanism;
-use crate::base::ErrorCode;
-use crate::meta::Image;
-use crate::server::Reply;
-use crate::wire::describe_user_scram_credentials::{
+use crate::authorization::repeated;
+use klog_node::Call;
+use klog_auth::SaslMechanism;
+use klog_base::ErrorCode;
+use klog_meta::Image;
+use klog_server::Reply;
+use klog_wire::describe_user_scram_credentials::{
     CredentialInfo, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
     DescribeUserScramCredentialsResult,
 };

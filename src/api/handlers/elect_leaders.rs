@@ -1,14 +1,14 @@
 //! ElectLeaders (key 43), v0 to v2. Elects the preferred replicas (type 0), or any live replica of
 //! partitions without a leader (type 1). Null partitions mean all.
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::ELECT_LEADERS;
-use crate::base::ErrorCode;
-use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::elect_leaders::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::ELECT_LEADERS;
+use klog_base::ErrorCode;
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::elect_leaders::{
     ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult,
 };
 

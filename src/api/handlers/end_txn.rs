@@ -1,14 +1,14 @@
 //! EndTxn (key 26), v0 to v5. Commits or aborts a transaction. v2: PRODUCER_FENCED; v5: each
 //! transaction has its own epoch, and the response holds the next one (KIP-890).
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::END_TRANSACTION;
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::txn::{EndRequest, ProducerIdAndEpoch, TxnVersion};
-use crate::wire::Fields as _;
-use crate::wire::end_txn::{EndTxnRequest, EndTxnResponse};
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::END_TRANSACTION;
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_txn::{EndRequest, ProducerIdAndEpoch, TxnVersion};
+use klog_wire::Fields as _;
+use klog_wire::end_txn::{EndTxnRequest, EndTxnResponse};
 
 pub fn handle(call: Call<EndTxnRequest>) -> Reply<EndTxnResponse> {
     let Call { node, version, request, origin, .. } = call;

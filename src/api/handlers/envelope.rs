@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::api::dispatch::Call;
-use crate::api::served::Served;
-use crate::auth::Principal;
-use crate::base::ErrorCode;
-use crate::os::Chunk;
-use crate::server::{Dispatched, Origin, Proof, Reply, Service};
-use crate::wire::envelope::{EnvelopeRequest, EnvelopeResponse};
-use crate::wire::{Fields as _, SecretBytes};
+use klog_node::Call;
+use klog_node::Served;
+use klog_auth::Principal;
+use klog_base::ErrorCode;
+use klog_os::Chunk;
+use klog_server::{Dispatched, Origin, Proof, Reply, Service};
+use klog_wire::envelope::{EnvelopeRequest, EnvelopeResponse};
+use klog_wire::{Fields as _, SecretBytes};
 
 /// The length in front of each frame.
 const LENGTH: usize = 4;
@@ -28,7 +28,7 @@ pub fn handle(call: Call<EnvelopeRequest>) -> Reply<EnvelopeResponse> {
         let EnvelopeRequest { request_data, client_host_address, request_principal, .. } = request;
         let request_data = request_data.0;
         let key = request_data.get(..2).map(|key| i16::from_be_bytes([key[0], key[1]]));
-        if !key.and_then(Served::find).is_some_and(Served::is_forwarded) {
+        if !key.and_then(|key| Served::find(node.apis, key)).is_some_and(Served::is_forwarded) {
             return refused(ErrorCode::InvalidRequest);
         }
         let Some(address) = ip(&client_host_address) else {

@@ -2,10 +2,10 @@
 //! (KIP-48).
 
 use super::common::tokens::set_expiry;
-use crate::api::dispatch::Call;
-use crate::meta::TokenChange;
-use crate::server::Reply;
-use crate::wire::expire_delegation_token::{
+use klog_node::Call;
+use klog_meta::TokenChange;
+use klog_server::Reply;
+use klog_wire::expire_delegation_token::{
     ExpireDelegationTokenRequest, ExpireDelegationTokenResponse,
 };
 

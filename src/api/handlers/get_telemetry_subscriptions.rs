@@ -1,15 +1,15 @@
 //! GetTelemetrySubscriptions (key 71), v0. Only a node with a listener for metrics advertises it. klog
 //! asks for sums since the client's start, as Prometheus needs them.
 
-use crate::api::dispatch::Call;
-use crate::base::TopicId;
-use crate::meta::ResourceKind;
-use crate::os::steady_ms;
-use crate::record::Codec;
-use crate::server::Reply;
-use crate::telemetry::{ClientInstance, Subscription};
-use crate::wire::Fields;
-use crate::wire::get_telemetry_subscriptions::{
+use klog_node::Call;
+use klog_base::TopicId;
+use klog_meta::ResourceKind;
+use klog_os::steady_ms;
+use klog_record::Codec;
+use klog_server::Reply;
+use klog_telemetry::{ClientInstance, Subscription};
+use klog_wire::Fields;
+use klog_wire::get_telemetry_subscriptions::{
     GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse,
 };
 

@@ -1,11 +1,12 @@
 //! Heartbeat (key 12), v0 to v4. Keeps a classic member's session alive. REBALANCE_IN_PROGRESS asks
 //! the member to join again. v3: static members.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::heartbeat::{HeartbeatRequest, HeartbeatResponse};
+use crate::handlers::common::durable_reply::once_durable;
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::heartbeat::{HeartbeatRequest, HeartbeatResponse};
 
 pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
     let Call { node, request, .. } = call;
@@ -13,7 +14,7 @@ pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
     let (member, generation) = (&request.member_id, request.generation_id);
     match node.groups.heartbeat(&request.group_id, member, instance, generation) {
         Ok(durable) => {
-            Reply::once_durable(durable, respond(ErrorCode::None), |_, code| respond(code))
+            once_durable(durable, respond(ErrorCode::None), |_, code| respond(code))
         }
         Err(code) => Reply::ready(respond(code)),
     }

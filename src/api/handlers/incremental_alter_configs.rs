@@ -5,11 +5,11 @@
 
 use super::common::alter_resource::change_each;
 use super::common::api_error::ApiError;
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::ConfigOp;
-use crate::server::Reply;
-use crate::wire::incremental_alter_configs::{
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::ConfigOp;
+use klog_server::Reply;
+use klog_wire::incremental_alter_configs::{
     AlterableConfig, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
 };
 

@@ -5,13 +5,13 @@
 //! - v3: a producer that continues after an error names its id and epoch (KIP-360)
 //! - v4: PRODUCER_FENCED
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{INIT_IDEMPOTENT, INIT_TRANSACTION, INIT_TWO_PHASES, PRODUCE};
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::txn::ProducerIdAndEpoch;
-use crate::wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{INIT_IDEMPOTENT, INIT_TRANSACTION, INIT_TWO_PHASES, PRODUCE};
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_txn::ProducerIdAndEpoch;
+use klog_wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
 
 pub fn handle(call: Call<InitProducerIdRequest>) -> Reply<InitProducerIdResponse> {
     let Call { node, version, request, origin, .. } = call;

@@ -7,12 +7,12 @@
 
 use bytestring::ByteString;
 
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::group::{JoinGroup, JoinGroupReply};
-use crate::server::Reply;
-use crate::wire::join_group::{JoinGroupRequest, JoinGroupResponse, JoinGroupResponseMember};
+use klog_node::Call;
+use klog_node::Node;
+use klog_base::ErrorCode;
+use klog_group::{JoinGroup, JoinGroupReply};
+use klog_server::Reply;
+use klog_wire::join_group::{JoinGroupRequest, JoinGroupResponse, JoinGroupResponseMember};
 
 pub fn handle(call: Call<JoinGroupRequest>) -> Reply<JoinGroupResponse> {
     let Call { node, version, origin, client_id, request, .. } = call;

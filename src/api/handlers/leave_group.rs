@@ -1,12 +1,13 @@
 //! LeaveGroup (key 13), v0 to v5. A member leaves its group. v3: several members, also by instance
 //! id (KIP-345).
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::group::LeavingMember;
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberResponse};
+use crate::handlers::common::durable_reply::once_durable;
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_group::LeavingMember;
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberResponse};
 
 pub fn handle(call: Call<LeaveGroupRequest>) -> Reply<LeaveGroupResponse> {
     let Call { node, version, request, .. } = call;
@@ -31,7 +32,7 @@ pub fn handle(call: Call<LeaveGroupRequest>) -> Reply<LeaveGroupResponse> {
     if version < 3 {
         let error_code = outcomes.into_iter().next().map_or(0, code);
         let response = LeaveGroupResponse { error_code, ..Default::default() };
-        return Reply::once_durable(durable, response, |_, code| failed(code));
+        return once_durable(durable, response, |_, code| failed(code));
     }
     let members = leaving.into_iter().zip(outcomes).map(|(leaving, outcome)| MemberResponse {
         member_id: leaving.member_id,
@@ -40,7 +41,7 @@ pub fn handle(call: Call<LeaveGroupRequest>) -> Reply<LeaveGroupResponse> {
         ..Default::default()
     });
     let response = LeaveGroupResponse { members: members.collect(), ..Default::default() };
-    Reply::once_durable(durable, response, |_, code| failed(code))
+    once_durable(durable, response, |_, code| failed(code))
 }
 
 fn failed(code: ErrorCode) -> LeaveGroupResponse {

@@ -1,14 +1,15 @@
 //! ListGroups (key 16), v0 to v5. The groups of this coordinator. COORDINATOR_LOAD_IN_PROGRESS until
 //! they are loaded. v4: states (KIP-518); v5: types (KIP-848).
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{LIST_ALL_GROUPS, LIST_GROUP};
-use crate::auth::CLUSTER_NAME;
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{LIST_ALL_GROUPS, LIST_GROUP};
+use klog_auth::CLUSTER_NAME;
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
 
 pub fn handle(call: Call<ListGroupsRequest>) -> Reply<ListGroupsResponse> {
     let Call { node, request, .. } = call;
@@ -30,7 +31,7 @@ pub fn handle(call: Call<ListGroupsRequest>) -> Reply<ListGroupsResponse> {
         ..Default::default()
     });
     let response = ListGroupsResponse { groups: groups.collect(), ..Default::default() };
-    Reply::once_durable(durable.into_iter().flatten(), response, |_, code| failed(code))
+    once_durable(durable.into_iter().flatten(), response, |_, code| failed(code))
 }
 
 fn failed(code: ErrorCode) -> ListGroupsResponse {

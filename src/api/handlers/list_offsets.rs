@@ -7,17 +7,17 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::common::partition_lookup;
-use crate::api::authorization::{Access, Checked, Guarded, repeated, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::LIST_OFFSETS;
-use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
-use crate::log::{Log, ReadError};
-use crate::partition::{Partition, RemoteOffset};
-use crate::replica::Replica;
-use crate::server::Reply;
-use crate::wire::list_offsets::{
+use klog_node::partition_lookup;
+use crate::authorization::{Access, Checked, Guarded, repeated, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::LIST_OFFSETS;
+use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
+use klog_log::{Log, ReadError};
+use klog_partition::{Partition, RemoteOffset};
+use klog_replica::Replica;
+use klog_server::Reply;
+use klog_wire::list_offsets::{
     ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
     ListOffsetsTopic, ListOffsetsTopicResponse,
 };

@@ -1,11 +1,11 @@
 //! ListPartitionReassignments (key 46), v0. The partitions that are being moved to other brokers.
 //! Null topics mean all.
 
-use crate::api::dispatch::Call;
-use crate::meta::Topic;
-use crate::meta::records::topics::PartitionRecord;
-use crate::server::Reply;
-use crate::wire::list_partition_reassignments::{
+use klog_node::Call;
+use klog_meta::Topic;
+use klog_meta::records::topics::PartitionRecord;
+use klog_server::Reply;
+use klog_wire::list_partition_reassignments::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
     OngoingPartitionReassignment, OngoingTopicReassignment,
 };

@@ -4,15 +4,16 @@
 use bytestring::ByteString;
 use regex::RegexBuilder;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::LIST_TRANSACTION;
-use crate::base::ErrorCode;
-use crate::coordinator::{ListedTransaction, TransactionFilter};
-use crate::server::Reply;
-use crate::txn::TxnState;
-use crate::wire::Fields as _;
-use crate::wire::list_transactions::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::LIST_TRANSACTION;
+use klog_base::ErrorCode;
+use klog_coordinator::{ListedTransaction, TransactionFilter};
+use klog_server::Reply;
+use klog_txn::TxnState;
+use klog_wire::Fields as _;
+use klog_wire::list_transactions::{
     ListTransactionsRequest, ListTransactionsResponse, TransactionState,
 };
 
@@ -44,7 +45,7 @@ pub fn handle(call: Call<ListTransactionsRequest>) -> Reply<ListTransactionsResp
                 transaction_states: listed.into_iter().map(state).collect(),
                 ..Default::default()
             };
-            Reply::once_durable(durable.into_iter().flatten(), response, |_, code| failed(code))
+            once_durable(durable.into_iter().flatten(), response, |_, code| failed(code))
         }
         Err(code) => Reply::ready(failed(code)),
     }

@@ -12,22 +12,22 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::common::mutation_quota::MutationQuota;
-use crate::api::authorization::{
+use crate::authorization::{
     Access, CLUSTER_OPERATIONS, Checked, Guarded, Pass, TOPIC_OPERATIONS, take_refused,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{AUTO_CREATE, AUTO_CREATE_ANY, SEE_TOPIC};
-use crate::auth::{CLUSTER_NAME, ResourceType};
-use crate::base::{ErrorCode, TopicName, with_causes};
-use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{Image, Topic, is_replica_offline};
-use crate::net::ListenerName;
-use crate::partition::Slot;
-use crate::quorum::SubmitError;
-use crate::server::Reply;
-use crate::server::endpoints::endpoint;
-use crate::wire::metadata::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{AUTO_CREATE, AUTO_CREATE_ANY, SEE_TOPIC};
+use klog_auth::{CLUSTER_NAME, ResourceType};
+use klog_base::{ErrorCode, TopicName, with_causes};
+use klog_meta::records::topics::PartitionRecord;
+use klog_meta::{Image, Topic, is_replica_offline};
+use klog_net::ListenerName;
+use klog_partition::Slot;
+use klog_quorum::SubmitError;
+use klog_server::Reply;
+use klog_server::endpoints::endpoint;
+use klog_wire::metadata::{
     MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker,
     MetadataResponsePartition, MetadataResponseTopic,
 };
@@ -314,7 +314,7 @@ impl Guarded for MetadataRequest {
                 }
             }
             if response.cluster_authorized_operations != UNSET {
-                response.cluster_authorized_operations = access.cluster_operations();
+                response.cluster_authorized_operations = access.cluster_operations(crate::table::SEE_CLUSTER);
             }
             response.topics.extend(refused.into_iter().map(refusal));
         })
@@ -352,8 +352,8 @@ fn refusal((topic, error_code): (MetadataRequestTopic, i16)) -> MetadataResponse
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::MetadataRecord;
-    use crate::meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
+    use klog_meta::MetadataRecord;
+    use klog_meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
 
     /// The ids that broker 2 of three lists, if these are fenced.
     fn listed(fenced: &[i32]) -> Vec<i32> {

@@ -10,16 +10,16 @@
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{COMMIT_IN_GROUP, COMMIT_OFFSET};
-use crate::base::{ErrorCode, TopicId, TopicPartition};
-use crate::coordinator::{OffsetCommit, copy_text, existing_partition, until_durable};
-use crate::group::{CommittedOffset, Committer};
-use crate::meta::Image;
-use crate::server::Reply;
-use crate::wire::offset_commit::{
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{COMMIT_IN_GROUP, COMMIT_OFFSET};
+use klog_base::{ErrorCode, TopicId, TopicPartition};
+use klog_coordinator::{OffsetCommit, copy_text, existing_partition, until_durable};
+use klog_group::{CommittedOffset, Committer};
+use klog_meta::Image;
+use klog_server::Reply;
+use klog_wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
     OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };

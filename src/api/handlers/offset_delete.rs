@@ -1,14 +1,14 @@
 //! OffsetDelete (key 47), v0. Deletes offsets of a group (KIP-496). Offsets of topics that its
 //! members read are kept (error 86). An unknown partition is error 3.
 
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::{DELETE_IN_GROUP, DELETE_OFFSET};
-use crate::base::{ErrorCode, TopicPartition};
-use crate::coordinator::{existing_partition, until_durable};
-use crate::server::Reply;
-use crate::wire::Fields as _;
-use crate::wire::offset_delete::{
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use crate::table::{DELETE_IN_GROUP, DELETE_OFFSET};
+use klog_base::{ErrorCode, TopicPartition};
+use klog_coordinator::{existing_partition, until_durable};
+use klog_server::Reply;
+use klog_wire::Fields as _;
+use klog_wire::offset_delete::{
     OffsetDeleteRequest, OffsetDeleteRequestTopic, OffsetDeleteResponse,
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };

@@ -8,15 +8,16 @@
 //! - v9: members of consumer groups (KIP-848)
 //! - v10: topic ids
 
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{FETCH_IN_GROUP, FETCH_OFFSET};
-use crate::base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
-use crate::coordinator::{CommittedInGroup, Durable, existing_partition, until_durable};
-use crate::group::CommittedOffset;
-use crate::server::Reply;
-use crate::wire::offset_fetch::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{FETCH_IN_GROUP, FETCH_OFFSET};
+use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
+use klog_coordinator::{CommittedInGroup, Durable, existing_partition, until_durable};
+use klog_group::CommittedOffset;
+use klog_server::Reply;
+use klog_wire::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
     OffsetFetchResponse, OffsetFetchResponseGroup, OffsetFetchResponsePartition,
     OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,
@@ -34,7 +35,7 @@ pub fn handle(call: Call<OffsetFetchRequest>) -> Reply<OffsetFetchResponse> {
         };
         let groups = request.groups.into_iter().map(fetch).collect();
         let response = OffsetFetchResponse { groups, ..Default::default() };
-        return Reply::once_durable(waits, response, |response, code| {
+        return once_durable(waits, response, |response, code| {
             let groups = response.groups.into_iter().map(|group| refuse(group, code)).collect();
             OffsetFetchResponse { groups, ..Default::default() }
         });

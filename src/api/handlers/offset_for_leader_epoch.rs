@@ -1,14 +1,14 @@
 //! OffsetForLeaderEpoch (key 23), v2 to v4. The end offset of the largest epoch up to the requested
 //! one (KIP-101, KIP-279); -1 if there is none.
 
-use super::common::partition_lookup;
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::table::{FIND_EPOCH, FIND_EPOCH_AS_REPLICA};
-use crate::auth::CLUSTER_NAME;
-use crate::base::{ErrorCode, LeaderEpoch};
-use crate::server::Reply;
-use crate::wire::offset_for_leader_epoch::{
+use klog_node::partition_lookup;
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use crate::table::{FIND_EPOCH, FIND_EPOCH_AS_REPLICA};
+use klog_auth::CLUSTER_NAME;
+use klog_base::{ErrorCode, LeaderEpoch};
+use klog_server::Reply;
+use klog_wire::offset_for_leader_epoch::{
     EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
     OffsetForLeaderPartition, OffsetForLeaderTopic, OffsetForLeaderTopicResult,
 };
@@ -38,7 +38,7 @@ pub fn handle(call: Call<OffsetForLeaderEpochRequest>) -> Reply<OffsetForLeaderE
 
 fn respond(
     partition: i32,
-    found: Result<Option<(LeaderEpoch, crate::base::Offset)>, ErrorCode>,
+    found: Result<Option<(LeaderEpoch, klog_base::Offset)>, ErrorCode>,
 ) -> EpochEndOffset {
     match found {
         Ok(Some((epoch, end))) => EpochEndOffset {

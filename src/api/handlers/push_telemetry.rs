@@ -1,11 +1,11 @@
 //! PushTelemetry (key 72), v0. The metrics appear on `/metrics`.
 
 use super::get_telemetry_subscriptions::subscription;
-use crate::api::dispatch::Call;
-use crate::os::steady_ms;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::push_telemetry::{PushTelemetryRequest, PushTelemetryResponse};
+use klog_node::Call;
+use klog_os::steady_ms;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::push_telemetry::{PushTelemetryRequest, PushTelemetryResponse};
 
 pub fn handle(call: Call<PushTelemetryRequest>) -> Reply<PushTelemetryResponse> {
     let (client, subscription) = subscription(&call, call.request.client_instance_id);

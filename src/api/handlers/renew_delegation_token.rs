@@ -1,10 +1,10 @@
 //! RenewDelegationToken (key 39), v1 to v2. Lets a token expire later (KIP-48).
 
 use super::common::tokens::set_expiry;
-use crate::api::dispatch::Call;
-use crate::meta::TokenChange;
-use crate::server::Reply;
-use crate::wire::renew_delegation_token::{
+use klog_node::Call;
+use klog_meta::TokenChange;
+use klog_server::Reply;
+use klog_wire::renew_delegation_token::{
     RenewDelegationTokenRequest, RenewDelegationTokenResponse,
 };
 

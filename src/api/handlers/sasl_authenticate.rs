@@ -1,10 +1,10 @@
 //! SaslAuthenticate (key 36), v0 to v2. Only reached without a SaslHandshake before it;
 //! `server/authentication` answers the others.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 
 pub fn handle(_: Call<SaslAuthenticateRequest>) -> Reply<SaslAuthenticateResponse> {
     Reply::ready(SaslAuthenticateResponse {

@@ -2,13 +2,13 @@
 //! acknowledgements. v2: renewal of locks (KIP-1222).
 
 use super::common::share_session::{CLOSE, MemberCall};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::ACKNOWLEDGE_IN_GROUP;
-use crate::base::group_by_topic;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::share_acknowledge::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::ACKNOWLEDGE_IN_GROUP;
+use klog_base::group_by_topic;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::share_acknowledge::{
     NodeEndpoint, PartitionData, ShareAcknowledgeRequest, ShareAcknowledgeResponse,
     ShareAcknowledgeTopicResponse,
 };

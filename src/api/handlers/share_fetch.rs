@@ -8,20 +8,20 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
 
 use super::common::share_session::{CLOSE, MemberCall, PartitionId, Storing};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::SHARE_GROUP;
-use crate::base::{ErrorCode, group_by_topic, millis};
-use crate::coordinator::{Fetched, SessionFetch};
-use crate::os::steady_ms;
-use crate::partition::Waiter;
-use crate::server::{Reply, RequestQuota};
-use crate::share::Demand;
-use crate::wire::share_fetch::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::SHARE_GROUP;
+use klog_base::{ErrorCode, group_by_topic, millis};
+use klog_coordinator::{Fetched, SessionFetch};
+use klog_os::steady_ms;
+use klog_partition::Waiter;
+use klog_server::{Reply, RequestQuota};
+use klog_share::Demand;
+use klog_wire::share_fetch::{
     AcquiredRecords, NodeEndpoint, PartitionData, ShareFetchRequest, ShareFetchResponse,
     ShareFetchableTopicResponse,
 };
-use crate::wire::{Fields, Records};
+use klog_wire::{Fields, Records};
 
 /// The acquire mode with exact limits.
 const RECORD_LIMIT: i8 = 1;

@@ -1,18 +1,19 @@
 //! ShareGroupDescribe (key 77), v1.
 
+use crate::handlers::common::durable_reply::once_durable;
 use super::common::share_groups::{check_group, message};
-use crate::api::authorization::{
+use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use crate::api::dispatch::Call;
-use crate::api::table::{DESCRIBE_SHARE_GROUP, DESCRIBE_SHARED_TOPIC};
-use crate::auth::ResourceType;
-use crate::base::ErrorCode;
-use crate::group::ShareGroup;
-use crate::meta::Image;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::share_group_describe::{
+use klog_node::Call;
+use crate::table::{DESCRIBE_SHARE_GROUP, DESCRIBE_SHARED_TOPIC};
+use klog_auth::ResourceType;
+use klog_base::ErrorCode;
+use klog_group::ShareGroup;
+use klog_meta::Image;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::share_group_describe::{
     Assignment, DescribedGroup, Member, ShareGroupDescribeRequest, ShareGroupDescribeResponse,
     TopicPartitions,
 };
@@ -37,7 +38,7 @@ pub fn handle(call: Call<ShareGroupDescribeRequest>) -> Reply<ShareGroupDescribe
         groups.push(DescribedGroup { group_id, ..described });
     }
     let response = ShareGroupDescribeResponse { groups, ..Default::default() };
-    Reply::once_durable(waits, response, |mut response, code| {
+    once_durable(waits, response, |mut response, code| {
         for group in &mut response.groups {
             *group = DescribedGroup { group_id: group.group_id.clone(), ..Fields::failed(code) };
         }

@@ -3,18 +3,19 @@
 
 use std::sync::Arc;
 
+use crate::handlers::common::durable_reply::once_durable;
 use super::common::share_groups::{check_group, initialize, message};
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{SHARE_HEARTBEAT, SHARE_SUBSCRIBE};
-use crate::base::ErrorCode;
-use crate::coordinator::PendingChange;
-use crate::group::{ConsumerGroupError, PartitionsById, ShareHeartbeat};
-use crate::meta::share_group_config;
-use crate::server::Reply;
-use crate::wire::Fields;
-use crate::wire::share_group_heartbeat::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{SHARE_HEARTBEAT, SHARE_SUBSCRIBE};
+use klog_base::ErrorCode;
+use klog_coordinator::PendingChange;
+use klog_group::{ConsumerGroupError, PartitionsById, ShareHeartbeat};
+use klog_meta::share_group_config;
+use klog_server::Reply;
+use klog_wire::Fields;
+use klog_wire::share_group_heartbeat::{
     Assignment, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse, TopicPartitions,
 };
 
@@ -54,7 +55,7 @@ pub fn handle(call: Call<ShareGroupHeartbeatRequest>) -> Reply<ShareGroupHeartbe
         assignment: reply.assignment.map(assignment),
         ..Default::default()
     };
-    Reply::once_durable(durable, response, |_, code| ShareGroupHeartbeatResponse::failed(code))
+    once_durable(durable, response, |_, code| ShareGroupHeartbeatResponse::failed(code))
 }
 
 async fn initialize_or_warn(node: Arc<Node>, pending: PendingChange) {

@@ -2,14 +2,14 @@
 //! DeleteShareGroupState, and ReadShareGroupStateSummary (keys 83 to 87). A response waits until the
 //! states that it reveals are committed.
 
-use crate::api::authorization::{Access, Checked, Guarded, count_repetitions};
-use crate::api::dispatch::Call;
-use crate::api::table::SHARE_STATE;
-use crate::base::ErrorCode;
-use crate::coordinator::{Durable, ShareCoordinator, until_durable};
-use crate::server::Reply;
-use crate::share::{ShareKey, ShareState, StateRange, StateUpdate};
-use crate::wire::{
+use crate::authorization::{Access, Checked, Guarded, count_repetitions};
+use klog_node::Call;
+use crate::table::SHARE_STATE;
+use klog_base::ErrorCode;
+use klog_coordinator::{Durable, ShareCoordinator, until_durable};
+use klog_server::Reply;
+use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
+use klog_wire::{
     Fields, Request, delete_share_group_state as delete,
     initialize_share_group_state as initialize, read_share_group_state as read,
     read_share_group_state_summary as summary, write_share_group_state as write,

@@ -6,22 +6,23 @@ use std::collections::BTreeSet;
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{DESCRIBE_STREAMS, DESCRIBE_TOPOLOGY};
-use crate::auth::ResourceType;
-use crate::base::{ErrorCode, shortened};
-use crate::coordinator::{Durable, GroupDescription};
-use crate::group::ConsumerGroupError;
-use crate::group::streams::{
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{DESCRIBE_STREAMS, DESCRIBE_TOPOLOGY};
+use klog_auth::ResourceType;
+use klog_base::{ErrorCode, shortened};
+use klog_coordinator::{Durable, GroupDescription};
+use klog_group::ConsumerGroupError;
+use klog_group::streams::{
     self, ASSIGNOR, InternalTopic, StreamsGroupDescription, StreamsMemberDescription, Task,
     TaskOffsets, Tasks, by_subtopology,
 };
-use crate::server::Reply;
-use crate::wire::streams_group_describe::{
+use klog_server::Reply;
+use klog_wire::streams_group_describe::{
     Assignment, DescribedGroup, Endpoint, KeyValue, Member, StreamsGroupDescribeRequest,
     StreamsGroupDescribeResponse, Subtopology, TaskIds, TaskOffset, TopicInfo, Topology,
 };
@@ -56,7 +57,7 @@ pub fn handle(call: Call<StreamsGroupDescribeRequest>) -> Reply<StreamsGroupDesc
         });
     }
     let response = StreamsGroupDescribeResponse { groups, ..Default::default() };
-    Reply::once_durable(waits, response, |response, code| {
+    once_durable(waits, response, |response, code| {
         let groups = response.groups.into_iter().map(|group| failed(group.group_id, code, ""));
         StreamsGroupDescribeResponse { groups: groups.collect(), ..Default::default() }
     })

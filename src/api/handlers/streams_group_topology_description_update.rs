@@ -2,10 +2,10 @@
 //! if a heartbeat's response asks for it (KIP-1331). klog never asks, and refuses the request as a
 //! Kafka without a plug-in for these descriptions does.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::server::Reply;
-use crate::wire::streams_group_topology_description_update::{
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_server::Reply;
+use klog_wire::streams_group_topology_description_update::{
     StreamsGroupTopologyDescriptionUpdateRequest as Request,
     StreamsGroupTopologyDescriptionUpdateResponse as Response,
 };

@@ -1,11 +1,11 @@
 //! SyncGroup (key 14), v0 to v5. Distributes the leader's assignment. The response waits until it
 //! is stored. v3: static members; v5: protocol type and name.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::group::{SyncGroup, SyncGroupReply};
-use crate::server::Reply;
-use crate::wire::sync_group::{SyncGroupRequest, SyncGroupResponse};
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_group::{SyncGroup, SyncGroupReply};
+use klog_server::Reply;
+use klog_wire::sync_group::{SyncGroupRequest, SyncGroupResponse};
 
 pub fn handle(call: Call<SyncGroupRequest>) -> Reply<SyncGroupResponse> {
     let Call { node, version, request, .. } = call;

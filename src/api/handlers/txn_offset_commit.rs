@@ -10,22 +10,22 @@ use std::cell::Cell;
 use std::iter::repeat;
 
 use super::offset_commit::find_partition;
-use crate::api::authorization::{Access, Checked, Guarded, take_refused};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{
+use crate::authorization::{Access, Checked, Guarded, take_refused};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{
     COMMIT_GROUP_IN_TRANSACTION, COMMIT_IN_TRANSACTION, COMMIT_OFFSET_IN_TRANSACTION,
 };
-use crate::base::ErrorCode;
-use crate::coordinator::{
+use klog_base::ErrorCode;
+use klog_coordinator::{
     Admission, Durable, InTransaction, OffsetCommit, OffsetsTransaction, PendingAdmission,
     copy_text, until_durable,
 };
-use crate::group::{CommittedOffset, Committer};
-use crate::log::VerificationGuard;
-use crate::server::Reply;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
-use crate::wire::txn_offset_commit::{
+use klog_group::{CommittedOffset, Committer};
+use klog_log::VerificationGuard;
+use klog_server::Reply;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_wire::txn_offset_commit::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };

@@ -2,10 +2,10 @@
 //! replicas.
 
 use super::common::cluster_command::{code_of, submit};
-use crate::api::dispatch::Call;
-use crate::meta::ClusterCommand;
-use crate::server::Reply;
-use crate::wire::unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse};
+use klog_node::Call;
+use klog_meta::ClusterCommand;
+use klog_server::Reply;
+use klog_wire::unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse};
 
 pub fn handle(call: Call<UnregisterBrokerRequest>) -> Reply<UnregisterBrokerResponse> {
     let command =

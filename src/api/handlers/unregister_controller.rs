@@ -2,11 +2,11 @@
 //! A controller that still runs registers again.
 
 use super::common::api_error::{ApiError, error_fields};
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::{ClusterCommand, Command};
-use crate::server::Reply;
-use crate::wire::unregister_controller::{
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::{ClusterCommand, Command};
+use klog_server::Reply;
+use klog_wire::unregister_controller::{
     UnregisterControllerRequest, UnregisterControllerResponse,
 };
 

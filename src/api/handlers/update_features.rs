@@ -5,14 +5,14 @@
 use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
-use crate::api::authorization::repeated;
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::meta::{Command, FeatureChange, Image, raises_kraft_version};
-use crate::raft::KRAFT_VERSION;
-use crate::server::Reply;
-use crate::wire::update_features::{
+use crate::authorization::repeated;
+use klog_node::Call;
+use klog_node::Node;
+use klog_base::ErrorCode;
+use klog_meta::{Command, FeatureChange, Image, raises_kraft_version};
+use klog_raft::KRAFT_VERSION;
+use klog_server::Reply;
+use klog_wire::update_features::{
     FeatureUpdateKey, UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse,
 };
 

@@ -1,16 +1,16 @@
 //! WriteTxnMarkers (key 27), v1 to v2. Ends transactions in single partitions, for coordinators and
 //! for tools that abort hanging transactions (KIP-664). v2: the transaction version (KIP-1228).
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::{ABORT_TRANSACTION, WRITE_MARKERS};
-use crate::auth::CLUSTER_NAME;
-use crate::base::ErrorCode;
-use crate::coordinator::{Durable, Marker};
-use crate::partition::Unacknowledged;
-use crate::server::Reply;
-use crate::wire::write_txn_markers::{
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::{ABORT_TRANSACTION, WRITE_MARKERS};
+use klog_auth::CLUSTER_NAME;
+use klog_base::ErrorCode;
+use klog_coordinator::{Durable, Marker};
+use klog_partition::Unacknowledged;
+use klog_server::Reply;
+use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerPartitionResult, WritableTxnMarkerResult,
     WritableTxnMarkerTopic, WritableTxnMarkerTopicResult, WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,

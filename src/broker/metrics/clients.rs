@@ -3,7 +3,7 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use crate::api::Node;
+use klog_node::Node;
 
 const HELP: &str = "Pushed by a client";
 

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use bytestring::ByteString;
 
-use crate::api::Node;
-use crate::base::{Millis, Offset, TopicId, TopicPartition};
-use crate::partition::{Partition, Slot, TopicLogs};
+use klog_node::Node;
+use klog_base::{Millis, Offset, TopicId, TopicPartition};
+use klog_partition::{Partition, Slot, TopicLogs};
 
 /// The most log lookups per scrape.
 const MAX_LOOKUPS: usize = 20_000;

@@ -1,7 +1,7 @@
 //! The health of a node.
 
-use crate::api::Node;
-use crate::http::Page;
+use klog_node::Node;
+use klog_http::Page;
 
 /// The phase of a node's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

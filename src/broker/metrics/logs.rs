@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use super::row_limit::{OTHERS, RowLimit};
 use super::writer::MetricsWriter;
-use crate::api::Node;
-use crate::base::TopicName;
-use crate::log::LogDir;
-use crate::partition::{Slot, TopicLogs};
+use klog_node::Node;
+use klog_base::TopicName;
+use klog_log::LogDir;
+use klog_partition::{Slot, TopicLogs};
 
 /// Totals of the partitions of a topic, a directory or the node.
 #[derive(Clone, Copy, Default)]

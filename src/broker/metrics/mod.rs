@@ -37,14 +37,14 @@ use self::token::RequiredToken;
 use self::writer::MetricsWriter;
 use super::start_error::StartError;
 use super::waiting::Waiting;
-use crate::api::Node;
-use crate::base::TopicName;
-use crate::config::BrokerConfig;
-use crate::http::{Page, PageRequest, PageSource, Server, TlsConfigs};
-use crate::net::BindError;
-use crate::os::Os;
-use crate::server::SecuredListener;
-use crate::server::listener_tls::METRICS;
+use klog_node::Node;
+use klog_base::TopicName;
+use klog_config::BrokerConfig;
+use klog_http::{Page, PageRequest, PageSource, Server, TlsConfigs};
+use klog_net::BindError;
+use klog_os::Os;
+use klog_server::SecuredListener;
+use klog_server::listener_tls::METRICS;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 

@@ -3,10 +3,11 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use crate::api::{Node, Served};
-use crate::base::{Counter, Histogram};
-use crate::quota::QuotaKey;
-use crate::server::{ApiStats, CloseReason};
+use klog_api::APIS;
+use klog_node::{Node, Served};
+use klog_base::{Counter, Histogram};
+use klog_quota::QuotaKey;
+use klog_server::{ApiStats, CloseReason};
 
 /// The totals of one API.
 struct ApiTotals {
@@ -20,7 +21,7 @@ struct ApiTotals {
 
 /// Writes the metrics. An API without requests has no rows.
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
-    let totals: Vec<ApiTotals> = Served::by_brokers()
+    let totals: Vec<ApiTotals> = Served::by_brokers(APIS)
         .map(|served| totals(node, served.api.name, served.api.key))
         .filter(|api| api.durations.count() > 0 || api.parked > 0)
         .collect();

@@ -4,7 +4,7 @@ use std::fmt::Result;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::writer::MetricsWriter;
-use crate::api::Node;
+use klog_node::Node;
 
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let ((sessions, held), stats) = (node.shares.load(), node.shares.stats());

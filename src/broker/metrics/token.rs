@@ -6,8 +6,8 @@ use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use crate::base::Secret;
-use crate::config::{BrokerConfig, MetricsSecurity};
+use klog_base::Secret;
+use klog_config::{BrokerConfig, MetricsSecurity};
 
 /// A longer file holds something else.
 const MAX_BYTES: u64 = 16 << 10;
@@ -90,7 +90,7 @@ impl RequiredToken {
             match read(path) {
                 Ok(token) => *current = Current { token, is_readable: true },
                 Err(error) if current.is_readable => {
-                    let error = crate::base::with_causes(&error);
+                    let error = klog_base::with_causes(&error);
                     tracing::warn!("{error}; the metrics still need the token from before");
                     current.is_readable = false;
                 }

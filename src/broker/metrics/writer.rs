@@ -7,7 +7,7 @@ use prometheus_client::encoding::{
 };
 use prometheus_client::metrics::MetricType;
 
-use crate::base::{BUCKETS_US, Histogram};
+use klog_base::{BUCKETS_US, Histogram};
 
 /// Writes metric families. Names are complete, except for the `_total` of counters.
 pub struct MetricsWriter<'a>(DescriptorEncoder<'a>);

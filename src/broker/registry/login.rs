@@ -12,16 +12,16 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 use tokio::sync::Semaphore;
 
-use crate::api::Node;
-use crate::auth::{
+use klog_node::Node;
+use klog_auth::{
     Accounts as _, LoginRefused, Principal, SaslMechanism, SaslServer, ScramCredential, TokenFault,
     scram_salted_password,
 };
-use crate::base::Secret;
-use crate::http::ApiRequest;
-use crate::net::{ListenerName, ListenerTls};
-use crate::registry::api::ApiError;
-use crate::server::BrokerAccounts;
+use klog_base::Secret;
+use klog_http::ApiRequest;
+use klog_net::{ListenerName, ListenerTls};
+use klog_registry::api::ApiError;
+use klog_server::BrokerAccounts;
 
 const MAX_VERIFIED: usize = 10_000;
 

@@ -13,13 +13,13 @@ use rustls::ServerConfig;
 use self::login::Logins;
 use self::store::SchemasTopic;
 use super::start_error::StartError;
-use crate::api::{Access, Node, Right};
-use crate::auth::{CLUSTER_NAME, Operation, ResourceType};
-use crate::config::{BrokerConfig, Topology};
-use crate::http::{Api, ApiRequest, BodyError, Page, Server};
-use crate::net::{BindError, ConnectionPermit};
-use crate::registry::api::{ApiError, Body, Request, Resource, Rights};
-use crate::registry::{MAX_RECORD_BYTES, Registry, TOPIC};
+use klog_node::{Access, Node, Right};
+use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
+use klog_config::{BrokerConfig, Topology};
+use klog_http::{Api, ApiRequest, BodyError, Page, Server};
+use klog_net::{BindError, ConnectionPermit};
+use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
+use klog_registry::{MAX_RECORD_BYTES, Registry, TOPIC};
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 

@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::api::Node;
-use crate::base::{ErrorCode, Millis, Offset, TopicId, with_causes};
-use crate::meta::{ConfigResource, NewTopic};
-use crate::partition::{Partition, Slot};
-use crate::quorum::SubmitError;
-use crate::record::{Batch, Checked};
-use crate::registry::{MAX_RECORD_BYTES, Store, StoreError, TOPIC, TopicEnd};
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
-use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
-use crate::wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
-use crate::wire::{Records, Request};
+use klog_node::Node;
+use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
+use klog_meta::{ConfigResource, NewTopic};
+use klog_partition::{Partition, Slot};
+use klog_quorum::SubmitError;
+use klog_record::{Batch, Checked};
+use klog_registry::{MAX_RECORD_BYTES, Store, StoreError, TOPIC, TopicEnd};
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
+use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use klog_wire::{Records, Request};
 
 pub const MOST_REPLICAS: usize = 3;
 const READ_BYTES: usize = 4 << 20;

@@ -2,14 +2,14 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
-use crate::auth::{
+use klog_auth::{
     Acl, AclFilter, Operation, PatternFilter, PatternType, Permission, Principal, ResourceType,
 };
-use crate::wire::create_acls::{AclCreation, CreateAclsRequest, CreateAclsResponse};
-use crate::wire::delete_acls::{
+use klog_wire::create_acls::{AclCreation, CreateAclsRequest, CreateAclsResponse};
+use klog_wire::delete_acls::{
     DeleteAclsFilter, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,
 };
-use crate::wire::describe_acls::DescribeAclsRequest;
+use klog_wire::describe_acls::DescribeAclsRequest;
 
 /// The protocol's number for "any value".
 const ANY: i8 = 1;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::{Admin, BrokerInfo};
-use crate::net::RequestConnection;
-use crate::wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
-use crate::wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
+use klog_net::RequestConnection;
+use klog_wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
+use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 
 /// First version of DescribeCluster with fenced brokers (KIP-1073).
 const WITH_FENCED: i16 = 2;

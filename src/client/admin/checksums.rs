@@ -4,11 +4,11 @@ use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
 use super::partitions::partition_error;
-use crate::base::{ErrorCode, TopicName, TopicPartition};
-use crate::record::split_fetched;
-use crate::wire::Records;
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
-use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use klog_base::{ErrorCode, TopicName, TopicPartition};
+use klog_record::split_fetched;
+use klog_wire::Records;
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
+use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 /// Last version of Fetch with topic names. Followers answer consumers from version 11 on.
 const BY_NAME: i16 = 12;

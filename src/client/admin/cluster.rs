@@ -3,10 +3,10 @@
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use crate::wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
-use crate::wire::describe_cluster::DescribeClusterRequest;
-use crate::wire::describe_log_dirs::DescribeLogDirsRequest;
-use crate::wire::metadata::{MetadataRequest, MetadataResponseBroker};
+use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
+use klog_wire::describe_cluster::DescribeClusterRequest;
+use klog_wire::describe_log_dirs::DescribeLogDirsRequest;
+use klog_wire::metadata::{MetadataRequest, MetadataResponseBroker};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterDescription {
@@ -83,7 +83,7 @@ impl Admin {
         let response = self.client.call_any_broker(&request).await?;
         let message = response.error_message.as_deref();
         ClientError::check(response.error_code, message, || "DescribeCluster".into())?;
-        let broker = |b: &crate::wire::describe_cluster::DescribeClusterBroker| BrokerInfo {
+        let broker = |b: &klog_wire::describe_cluster::DescribeClusterBroker| BrokerInfo {
             id: b.broker_id,
             host: b.host.to_string(),
             port: b.port,

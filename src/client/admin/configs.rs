@@ -3,12 +3,12 @@
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use crate::wire::Request;
-use crate::wire::describe_configs::{
+use klog_wire::Request;
+use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,
     DescribeConfigsResult,
 };
-use crate::wire::incremental_alter_configs::{
+use klog_wire::incremental_alter_configs::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
 };
 

@@ -9,8 +9,8 @@ use super::super::coordinator::{self, CoordinatorType, PerKey};
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use crate::base::ErrorCode;
-use crate::net::RequestConnection;
+use klog_base::ErrorCode;
+use klog_net::RequestConnection;
 
 impl Admin {
     /// Calls `ask` with each coordinator and its keys until every key has a result. Retriable

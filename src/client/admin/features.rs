@@ -2,7 +2,7 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller, refuse_filters};
-use crate::wire::update_features::{
+use klog_wire::update_features::{
     FeatureUpdateKey, UpdateFeaturesRequest, UpdateFeaturesResponse,
 };
 

@@ -11,10 +11,10 @@ use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::partitions::partition_error;
 use super::{Admin, OffsetSpec};
-use crate::base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
-use crate::client::config::Isolation;
-use crate::wire::Records;
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
+use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
+use crate::config::Isolation;
+use klog_wire::Records;
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
 
 /// Last version of Fetch with topic names.
 const BY_NAME: i16 = 12;

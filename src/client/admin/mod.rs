@@ -58,7 +58,7 @@ use tokio::time::Instant;
 
 use super::error::ClientError;
 use super::handle::Client;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// Administers the cluster of a [`Client`].
 #[derive(Clone, Debug)]

@@ -3,11 +3,11 @@
 use super::super::error::ClientError;
 use super::configs::{alterable, entries};
 use super::{Admin, ConfigChange, ConfigEntry};
-use crate::wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
-use crate::wire::incremental_alter_configs::{
+use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
+use klog_wire::incremental_alter_configs::{
     AlterConfigsResource, IncrementalAlterConfigsRequest,
 };
-use crate::wire::list_config_resources::ListConfigResourcesRequest;
+use klog_wire::list_config_resources::ListConfigResourcesRequest;
 
 /// With the protocol's numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,13 +11,13 @@ use super::super::handle::Purpose;
 use super::super::list_offsets::{self, EARLIEST, LATEST};
 use super::super::outage::OutageReporter;
 use super::{Admin, is_not_controller};
-use crate::base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
-use crate::wire::delete_records::{
+use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
+use klog_wire::delete_records::{
     DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
 };
-use crate::wire::describe_producers::{DescribeProducersRequest, TopicRequest};
-use crate::wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
-use crate::wire::list_partition_reassignments::{
+use klog_wire::describe_producers::{DescribeProducersRequest, TopicRequest};
+use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
+use klog_wire::list_partition_reassignments::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
 
@@ -348,7 +348,7 @@ impl Admin {
                     let code = ErrorCode::from_wire(partition.error_code);
                     let result = code.ok().map_err(|code| partition_error(&key, code, message));
                     let producer =
-                        |p: &crate::wire::describe_producers::ProducerState| ActiveProducer {
+                        |p: &klog_wire::describe_producers::ProducerState| ActiveProducer {
                             producer_id: p.producer_id,
                             producer_epoch: p.producer_epoch,
                             last_sequence: p.last_sequence,

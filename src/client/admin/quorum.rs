@@ -9,17 +9,17 @@ use tokio::time::Instant;
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use crate::base::{ErrorCode, TopicId};
-use crate::net::RequestConnection;
-use crate::wire::Request;
-use crate::wire::add_raft_voter::{AddRaftVoterRequest, Listener};
-use crate::wire::describe_cluster::DescribeClusterRequest;
-use crate::wire::describe_quorum::{
+use klog_base::{ErrorCode, TopicId};
+use klog_net::RequestConnection;
+use klog_wire::Request;
+use klog_wire::add_raft_voter::{AddRaftVoterRequest, Listener};
+use klog_wire::describe_cluster::DescribeClusterRequest;
+use klog_wire::describe_quorum::{
     self as wire, DescribeQuorumRequest, PartitionData, ReplicaState, request,
 };
-use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
-use crate::wire::unregister_broker::UnregisterBrokerRequest;
-use crate::wire::unregister_controller::UnregisterControllerRequest;
+use klog_wire::remove_raft_voter::RemoveRaftVoterRequest;
+use klog_wire::unregister_broker::UnregisterBrokerRequest;
+use klog_wire::unregister_controller::UnregisterControllerRequest;
 
 /// The topic of the metadata log.
 const METADATA_TOPIC: &str = "__cluster_metadata";
@@ -235,7 +235,7 @@ impl Admin {
         connection.close();
         let response = response?;
         check(response.error_code, response.error_message.as_ref())?;
-        let controller = |node: &crate::wire::describe_cluster::DescribeClusterBroker| {
+        let controller = |node: &klog_wire::describe_cluster::DescribeClusterBroker| {
             let port = u16::try_from(node.port).ok()?;
             let (listener, host) = (endpoint.listener.clone(), node.host.to_string());
             Some((node.broker_id, QuorumEndpoint { listener, host, port }))

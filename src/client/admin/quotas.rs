@@ -2,11 +2,11 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
-use crate::quota::QuotaEntity;
-use crate::wire::alter_client_quotas::{
+use klog_quota::QuotaEntity;
+use klog_wire::alter_client_quotas::{
     AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData,
 };
-use crate::wire::describe_client_quotas::DescribeClientQuotasRequest;
+use klog_wire::describe_client_quotas::DescribeClientQuotasRequest;
 
 /// A quota of some clients.
 #[derive(Clone, Debug, PartialEq)]
@@ -51,7 +51,7 @@ impl Admin {
         changes: &[(String, Option<f64>)],
         validate_only: bool,
     ) -> Result<(), ClientError> {
-        let part = |(kind, name): (crate::quota::EntityType, Option<&bytestring::ByteString>)| {
+        let part = |(kind, name): (klog_quota::EntityType, Option<&bytestring::ByteString>)| {
             EntityData {
                 entity_type: kind.name().into(),
                 entity_name: name.cloned(),

@@ -3,13 +3,13 @@
 use super::super::handle::Purpose;
 use super::partitions::{PerPartition, partition_error};
 use super::{Admin, is_not_controller};
-use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
-use crate::client::error::ClientError;
-use crate::wire::alter_partition_reassignments::{
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use crate::error::ClientError;
+use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
     ReassignableTopic,
 };
-use crate::wire::alter_replica_log_dirs::{
+use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
 };
 

@@ -9,11 +9,11 @@ use super::super::group_offsets;
 use super::super::handle::Purpose;
 use super::super::list_offsets::{EARLIEST, LATEST};
 use super::{Admin, GroupListing, GroupState, GroupType};
-use crate::base::TopicName;
-use crate::net::RequestConnection;
-use crate::wire::list_groups::ListGroupsRequest;
-use crate::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
-use crate::wire::offset_fetch::OffsetFetchResponseTopics;
+use klog_base::TopicName;
+use klog_net::RequestConnection;
+use klog_wire::list_groups::ListGroupsRequest;
+use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use klog_wire::offset_fetch::OffsetFetchResponseTopics;
 
 /// Per topic, pairs of a partition and an offset.
 type TopicOffsets = Vec<(TopicName, Vec<(i32, i64)>)>;

@@ -5,26 +5,26 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 
 use super::*;
-use crate::base::TopicName;
-use crate::client::mock_broker::{MockBroker, cluster_admin};
-use crate::wire::create_partitions::{
+use klog_base::TopicName;
+use crate::mock_broker::{MockBroker, cluster_admin};
+use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopicResult,
 };
-use crate::wire::create_topics::{CreatableTopicResult, CreateTopicsRequest, CreateTopicsResponse};
-use crate::wire::delete_topics::{DeletableTopicResult, DeleteTopicsRequest, DeleteTopicsResponse};
-use crate::wire::describe_cluster::{
+use klog_wire::create_topics::{CreatableTopicResult, CreateTopicsRequest, CreateTopicsResponse};
+use klog_wire::delete_topics::{DeletableTopicResult, DeleteTopicsRequest, DeleteTopicsResponse};
+use klog_wire::describe_cluster::{
     DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse,
 };
-use crate::wire::describe_configs::{
+use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResourceResult, DescribeConfigsResponse,
     DescribeConfigsResult,
 };
-use crate::wire::describe_quorum::{
+use klog_wire::describe_quorum::{
     DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, TopicData,
 };
-use crate::wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
-use crate::wire::list_transactions::{ListTransactionsRequest, ListTransactionsResponse};
-use crate::wire::update_features::{UpdateFeaturesRequest, UpdateFeaturesResponse};
+use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
+use klog_wire::list_transactions::{ListTransactionsRequest, ListTransactionsResponse};
+use klog_wire::update_features::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 
 fn topic(name: &str) -> TopicName {
     TopicName::new(name).unwrap()

@@ -24,7 +24,7 @@ macro_rules! text_enum {
             }
 
             /// Reads the value in a response. Ignores case.
-            pub(in crate::client::admin) fn from_broker(text: &str) -> $name {
+            pub(in crate::admin) fn from_broker(text: &str) -> $name {
                 text.parse().unwrap_or_else(|_| $name::Other(text.to_owned()))
             }
         }

@@ -7,13 +7,13 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
-use crate::auth::Principal;
-use crate::base::{Millis, Secret};
-use crate::wire::SecretBytes;
-use crate::wire::create_delegation_token::{CreatableRenewers, CreateDelegationTokenRequest};
-use crate::wire::describe_delegation_token::DescribeDelegationTokenRequest;
-use crate::wire::expire_delegation_token::ExpireDelegationTokenRequest;
-use crate::wire::renew_delegation_token::RenewDelegationTokenRequest;
+use klog_auth::Principal;
+use klog_base::{Millis, Secret};
+use klog_wire::SecretBytes;
+use klog_wire::create_delegation_token::{CreatableRenewers, CreateDelegationTokenRequest};
+use klog_wire::describe_delegation_token::DescribeDelegationTokenRequest;
+use klog_wire::expire_delegation_token::ExpireDelegationTokenRequest;
+use klog_wire::renew_delegation_token::RenewDelegationTokenRequest;
 
 /// A token. A client logs in with SCRAM, with the id as its user and [`Self::password`].
 #[derive(Clone, Debug)]

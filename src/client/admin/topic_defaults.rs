@@ -2,8 +2,8 @@
 
 use super::topics::NewTopic;
 use super::{Admin, ConfigResource};
-use crate::client::error::ClientError;
-use crate::wire::create_topics::CreateTopicsRequest;
+use crate::error::ClientError;
+use klog_wire::create_topics::CreateTopicsRequest;
 
 /// First version of CreateTopics in which −1 stands for the broker's defaults (Kafka 2.4, KIP-464).
 const WITH_DEFAULTS: i16 = 4;

@@ -8,16 +8,16 @@ use super::super::error::ClientError;
 use super::super::handle::topic_error;
 use super::topic_defaults::TopicDefaults;
 use super::{Admin, is_not_controller};
-use crate::base::{ErrorCode, TopicId, TopicName};
-use crate::wire::create_partitions::{
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
 };
-use crate::wire::create_topics::{
+use klog_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
     CreateTopicsResponse,
 };
-use crate::wire::delete_topics::{DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse};
-use crate::wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponseTopic};
+use klog_wire::delete_topics::{DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse};
+use klog_wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponseTopic};
 
 /// Most topics in one change request. Each topic can cost the broker a disk write.
 const BATCH: usize = 100;

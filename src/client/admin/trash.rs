@@ -2,8 +2,8 @@
 
 use super::super::error::ClientError;
 use super::{Admin, ConfigChange, ConfigOp, ConfigResource};
-use crate::base::{TopicId, TopicName};
-use crate::wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
+use klog_base::{TopicId, TopicName};
+use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 
 /// A read-only config of klog's brokers. Only a request that names it gets it, with one more config
 /// for each topic.

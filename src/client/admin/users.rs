@@ -2,14 +2,14 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
-use crate::auth::{SALT_BYTES, SaslMechanism, scram_salt, scram_salted_password};
-use crate::base::Secret;
-use crate::wire::SecretBytes;
-use crate::wire::alter_user_scram_credentials::{
+use klog_auth::{SALT_BYTES, SaslMechanism, scram_salt, scram_salted_password};
+use klog_base::Secret;
+use klog_wire::SecretBytes;
+use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, ScramCredentialDeletion,
     ScramCredentialUpsertion,
 };
-use crate::wire::describe_user_scram_credentials::DescribeUserScramCredentialsRequest;
+use klog_wire::describe_user_scram_credentials::DescribeUserScramCredentialsRequest;
 
 /// A user with a password for one mechanism.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 //! can share a group. Pure.
 //!
 //! `range` and `roundrobin` give exactly Kafka's assignment. `sticky` and `cooperative-sticky`
-//! balance as evenly as possible, with as few moves as that takes ([`crate::group::uniform`]).
+//! balance as evenly as possible, with as few moves as that takes ([`klog_assignment::uniform`]).
 //! Their assignment is at least as even as Kafka's, and never needs more moves for the same
 //! balance.
 
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::group::protocol::{PartitionsByName, Subscription};
+use klog_assignment::protocol::{PartitionsByName, Subscription};
 
 /// The strategy by which the leader assigns partitions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

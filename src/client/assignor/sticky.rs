@@ -11,8 +11,8 @@ use bytestring::ByteString;
 
 use super::user_data::{read_cooperative, read_sticky};
 use super::{Assignments, Member, Members, Topics};
-use crate::group::protocol::PartitionsByName;
-use crate::group::uniform::{self, Subscriber};
+use klog_assignment::protocol::PartitionsByName;
+use klog_assignment::uniform::{self, Subscriber};
 
 /// The members' claims to own a partition.
 struct Claim {

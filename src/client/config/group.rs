@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::value::{self, Expected};
-use crate::client::assignor::Assignor;
+use crate::assignor::Assignor;
 
 /// Settings of a member of a consumer group.
 #[derive(Clone, Debug)]
 pub struct GroupConfig {
-    /// The group. Required for a [`GroupConsumer`](crate::client::GroupConsumer). `group.id`
+    /// The group. Required for a [`GroupConsumer`](crate::GroupConsumer). `group.id`
     pub id: Option<String>,
     /// Makes the member static: it keeps its partitions across a short restart (KIP-345).
     /// `group.instance.id`

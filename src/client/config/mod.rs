@@ -10,7 +10,7 @@ mod supported;
 mod unsupported;
 mod value;
 
-pub use crate::net::AddressFamily;
+pub use klog_net::AddressFamily;
 pub use group::GroupConfig;
 pub use properties::{PropertyError, Role};
 pub use properties_file::{parse_properties, shared_properties};
@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use super::partitioner::{DefaultPartitioner, Partitioner};
 use super::record::StartAt;
-use crate::base::Millis;
-use crate::net::{ConnectionSettings, Security};
+use klog_base::Millis;
+use klog_net::{ConnectionSettings, Security};
 
 /// Settings of the connections, for every kind of client. The end of each description names the
 /// property.
@@ -84,7 +84,7 @@ pub struct ClientConfig {
     /// that begin with `ssl.` and `sasl.`
     ///
     /// ```
-    /// use klog::client::*;
+    /// use klog_client::*;
     ///
     /// let mut config = ClientConfig::default();
     /// config.security.tls = Some(Tls::default()); // trusts the system's CAs
@@ -309,7 +309,7 @@ pub struct ConsumerConfig {
     pub isolation: Isolation,
     /// Whether to verify the checksum of each batch. `check.crcs`
     pub check_crcs: bool,
-    /// Settings of a [`GroupConsumer`](crate::client::GroupConsumer); other consumers ignore them.
+    /// Settings of a [`GroupConsumer`](crate::GroupConsumer); other consumers ignore them.
     pub group: GroupConfig,
 }
 

@@ -5,9 +5,9 @@ use super::properties::{HIDDEN, bad_value};
 use super::security::{SecurityProperties, is_one_of, path, pem, sasl};
 use super::supported::Setter;
 use super::value::{self, Expected};
-use crate::auth::JaasLogin;
-use crate::base::Secret;
-use crate::net::{OAuthSettings, OAuthTokens, OAuthUrl, Tls, TlsSettings, TlsSource};
+use klog_auth::JaasLogin;
+use klog_base::Secret;
+use klog_net::{OAuthSettings, OAuthTokens, OAuthUrl, Tls, TlsSettings, TlsSource};
 
 const URL: &str = "sasl.oauthbearer.token.endpoint.url";
 const CLASSES: &str = "org.apache.kafka.common.security.oauthbearer";
@@ -46,8 +46,9 @@ impl OAuthProperties {
         settings.extensions = self.extensions.clone().unwrap_or(settings.extensions);
         settings.encodes_credentials = self.encodes_credentials;
         if let Some(trusted) = &self.trusted {
-            let trusted = trusted.clone();
-            settings.tls = Tls::new(TlsSettings { trusted, ..TlsSettings::default() });
+            let mut tls = TlsSettings::default();
+            tls.trusted.clone_from(trusted);
+            settings.tls = Tls::new(tls);
         }
         if let OAuthUrl::Http(url) = &settings.url {
             if settings.client_id.is_empty() || settings.client_secret.expose().is_empty() {

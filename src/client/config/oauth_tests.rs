@@ -1,5 +1,5 @@
-use crate::client::{ClientConfig, Role};
-use crate::net::{OAuthTokens, OAuthUrl, TlsSource};
+use crate::{ClientConfig, Role};
+use klog_net::{OAuthTokens, OAuthUrl, TlsSource};
 
 const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
 const URL: &str = "https://issuer.example/token";

@@ -5,7 +5,7 @@ use super::security::{Part, Protocol, SecurityProperties};
 use super::supported::Setter;
 use super::unsupported::SECURITY;
 use super::{ClientConfig, ConsumerConfig, ProducerConfig, PropertyError, Role};
-use crate::base::{self, Property};
+use klog_base::{self as base, Property};
 
 /// The treatment of an entry of a shared file.
 enum Usage {
@@ -119,7 +119,7 @@ fn unquoted(value: &str) -> &str {
     within('"').or_else(|| within('\'')).map_or(value, str::trim)
 }
 
-/// Reads a Java properties file. [`decode_properties`](crate::base::decode_properties) makes text
+/// Reads a Java properties file. [`decode_properties`](klog_base::decode_properties) makes text
 /// of a file's bytes.
 ///
 /// # Errors

@@ -1,5 +1,5 @@
 use super::*;
-use crate::client::config::supported::supported;
+use crate::config::supported::supported;
 
 fn entries(pairs: &[(&str, &str)]) -> Vec<Entry> {
     pairs.iter().map(|(n, v)| (n.to_string(), v.to_string())).collect()

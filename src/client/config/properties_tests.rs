@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::client::{Acks, Compression, OffsetReset};
+use crate::{Acks, Compression, OffsetReset};
 
 fn entries(pairs: &[(&str, &str)]) -> Vec<Entry> {
     pairs.iter().map(|(n, v)| (n.to_string(), v.to_string())).collect()

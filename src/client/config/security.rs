@@ -6,9 +6,9 @@ use super::oauth::OAuthProperties;
 use super::properties::{HIDDEN, bad_value};
 use super::supported::Setter;
 use super::value::{self, Expected};
-use crate::auth::{JaasLogin, LoginModule, SaslCredentials, SaslMechanism, parse_jaas};
-use crate::base::Secret;
-use crate::net::{Security, Tls, TlsSettings, TlsSource, TlsVersion};
+use klog_auth::{JaasLogin, LoginModule, SaslCredentials, SaslMechanism, parse_jaas};
+use klog_base::Secret;
+use klog_net::{Security, Tls, TlsSettings, TlsSource, TlsVersion};
 
 /// The part of the security that a property configures. Kafka's clients ignore properties of a part
 /// that `security.protocol` does not use, and so does klog.

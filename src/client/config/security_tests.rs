@@ -1,5 +1,5 @@
 use super::*;
-use crate::client::{ClientConfig, Role};
+use crate::{ClientConfig, Role};
 
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule required";

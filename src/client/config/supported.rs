@@ -6,7 +6,7 @@ use super::security::{Part, SECURITY, SetSecurity};
 use super::servers;
 use super::value::{self, Expected};
 use super::{Acks, ClientConfig, Compression, ConsumerConfig, ProducerConfig, Role};
-use crate::client::partitioner;
+use crate::partitioner;
 
 /// The setting that a property changes.
 pub(super) enum Setter {

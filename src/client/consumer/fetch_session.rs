@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
-use crate::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
+use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
 
 /// The fetch parameters of one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(super) struct WantedPartitions(Vec<(TopicPartition, PartitionRequest)>);
 impl WantedPartitions {
     /// Adds a partition behind the others.
     pub(super) fn push(&mut self, key: TopicPartition, want: PartitionRequest) {
-        debug_assert!(self.0.last().is_none_or(|(last, _)| *last < key));
+        assert!(self.0.last().is_none_or(|(last, _)| *last < key));
         self.0.push((key, want));
     }
 

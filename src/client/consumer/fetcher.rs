@@ -20,11 +20,11 @@ use super::ConsumerShared;
 use super::fetch_session::{FetchSession, PartitionRequest, WantedPartitions};
 use super::partition_state::{FetchState, Watermarks};
 use super::subscription_state::FetchedPartition;
-use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
-use crate::net::RequestConnection;
-use crate::wire::Records;
-use crate::wire::fetch::{FetchRequest, FetchResponse, PartitionData};
-use crate::wire::offset_for_leader_epoch::{
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use klog_net::RequestConnection;
+use klog_wire::Records;
+use klog_wire::fetch::{FetchRequest, FetchResponse, PartitionData};
+use klog_wire::offset_for_leader_epoch::{
     OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
 

@@ -31,7 +31,7 @@ use super::config::ConsumerConfig;
 use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
 use super::record::{ConsumedRecord, StartAt};
-use crate::base::{TopicName, TopicPartition};
+use klog_base::{TopicName, TopicPartition};
 
 /// Reads assigned partitions. All methods take `&self`; use one `poll` at a time.
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use super::super::decode::CompletedFetch;
 use super::super::error::ConsumeError;
 use super::super::outage::OutageReporter;
 use super::super::record::{ConsumedRecord, StartAt};
-use crate::base::{TopicId, TopicPartition};
+use klog_base::{TopicId, TopicPartition};
 
 /// The next request that a partition needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,8 +14,8 @@ use super::super::error::{ClientError, ConsumeError};
 use super::super::record::{ConsumedRecord, StartAt};
 use super::fetch_session::{PartitionRequest, WantedPartitions};
 use super::partition_state::{FetchState, PartitionState, Watermarks};
-use crate::base::{ErrorCode, TopicName, TopicPartition};
-use crate::record::split_fetched;
+use klog_base::{ErrorCode, TopicName, TopicPartition};
+use klog_record::split_fetched;
 
 /// How long metadata may lack a partition before `poll` returns an error.
 const UNKNOWN_FOR: Duration = Duration::from_secs(5);
@@ -39,12 +39,12 @@ pub(super) struct SubscriptionState {
 
 /// The start of a new partition.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::client) struct InitialPosition {
+pub(crate) struct InitialPosition {
     /// `None`: the partition needs a `seek`, and `poll` returns an error until then.
-    pub(in crate::client) at: Option<StartAt>,
-    pub(in crate::client) epoch: Option<i32>,
+    pub(crate) at: Option<StartAt>,
+    pub(crate) epoch: Option<i32>,
     /// Whether this is a group's committed offset, which the log may no longer have.
-    pub(in crate::client) is_committed: bool,
+    pub(crate) is_committed: bool,
 }
 
 /// The data of a partition in a Fetch response.

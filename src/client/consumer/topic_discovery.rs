@@ -10,7 +10,7 @@ use super::super::record::StartAt;
 use super::super::subscription::Subscription;
 use super::subscription_state::InitialPosition;
 use super::{Consumer, ConsumerShared};
-use crate::base::{TopicName, TopicPartition};
+use klog_base::{TopicName, TopicPartition};
 
 impl Consumer {
     /// Looks for new partitions of these topics every `interval`, and reads them from the start.

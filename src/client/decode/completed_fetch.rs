@@ -8,20 +8,20 @@ use bytes::Bytes;
 use super::super::config::{ConsumerConfig, Isolation};
 use super::super::error::ConsumeError;
 use super::super::record::{ConsumedRecord, Header};
-use crate::base::TopicPartition;
-use crate::record::{
+use klog_base::TopicPartition;
+use klog_record::{
     Batch, BatchHeader, Batches, RecordIter, TimestampType, check_crc, records, split_fetched,
 };
 
 /// The data of one partition from one fetch, and how much of it is read.
 #[derive(Debug)]
-pub(in crate::client) struct CompletedFetch {
+pub(crate) struct CompletedFetch {
     batches: Batches,
     /// (first offset, producer id) of aborted transactions, by first offset.
     aborted: VecDeque<(i64, i64)>,
     aborting: HashSet<i64>,
     current_batch: Option<CurrentBatch>,
-    pub(in crate::client) bytes: usize,
+    pub(crate) bytes: usize,
 }
 
 #[derive(Debug)]
@@ -33,7 +33,7 @@ struct CurrentBatch {
 }
 
 impl CompletedFetch {
-    pub(in crate::client) fn new(bytes: Bytes, mut aborted: Vec<(i64, i64)>) -> CompletedFetch {
+    pub(crate) fn new(bytes: Bytes, mut aborted: Vec<(i64, i64)>) -> CompletedFetch {
         aborted.sort_unstable();
         CompletedFetch {
             bytes: bytes.len(),
@@ -50,7 +50,7 @@ impl CompletedFetch {
     ///
     /// # Errors
     /// `Corrupt`; `position` is then that of the damaged batch or record.
-    pub(in crate::client) fn read(
+    pub(crate) fn read(
         &mut self,
         key: &TopicPartition,
         position: &mut i64,
@@ -91,7 +91,7 @@ impl CompletedFetch {
                 continue; // the fetch began within the batch
             }
             *position = record.offset + 1;
-            let header = |h: crate::record::Header| Header { key: h.key, value: h.value };
+            let header = |h: klog_record::Header| Header { key: h.key, value: h.value };
             out.push(ConsumedRecord {
                 topic: key.topic.clone(),
                 partition: key.partition.get(),

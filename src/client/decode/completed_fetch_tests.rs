@@ -3,7 +3,7 @@
 use bytes::BytesMut;
 
 use super::*;
-use crate::record::{BatchBuilder, BatchOptions, BatchProducer};
+use klog_record::{BatchBuilder, BatchOptions, BatchProducer};
 
 fn key() -> TopicPartition {
     TopicPartition::from_wire("t", 0).unwrap()

@@ -6,10 +6,10 @@ use super::super::config::ConsumerConfig;
 use super::super::error::ConsumeError;
 use super::super::record::ConsumedRecord;
 use super::completed_fetch::CompletedFetch;
-use crate::base::TopicPartition;
+use klog_base::TopicPartition;
 
 #[derive(Debug)]
-pub(in crate::client) enum FirstRecordResult {
+pub(crate) enum FirstRecordResult {
     Record(ConsumedRecord),
     /// No record before this offset, only markers and gaps.
     NoneBefore(i64),
@@ -19,7 +19,7 @@ pub(in crate::client) enum FirstRecordResult {
 ///
 /// # Errors
 /// `Corrupt`.
-pub(in crate::client) fn first_record(
+pub(crate) fn first_record(
     key: &TopicPartition,
     batches: Bytes,
     from: i64,

@@ -1,5 +1,5 @@
 use super::operation::ClientError;
-use crate::base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, TopicName};
 
 /// Why `poll` returned no records of a partition.
 #[derive(Debug, Clone, thiserror::Error)]

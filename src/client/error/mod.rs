@@ -7,14 +7,14 @@ mod produce;
 mod tests;
 mod transaction;
 
-pub use crate::net::ConnectionError;
+pub use klog_net::ConnectionError;
 pub use consume::{ConsumeError, GroupError};
 pub use operation::ClientError;
 pub use produce::ProduceError;
 
 pub use self::transaction::{AbortCause, ErrorClass, TransactionError};
 use super::config::PropertyError;
-use crate::base::{ErrorCode, InvalidTopicName};
+use klog_base::{ErrorCode, InvalidTopicName};
 
 /// Any error of the client. Each error type of this module converts into it, so `?` works for all
 /// calls in a function that returns `Result<_, Error>`.
@@ -23,7 +23,7 @@ use crate::base::{ErrorCode, InvalidTopicName};
 /// error code, and the variants hold the details.
 ///
 /// ```
-/// use klog::client::{Error, ErrorKind};
+/// use klog_client::{Error, ErrorKind};
 ///
 /// fn advice(error: &Error) -> &'static str {
 ///     match error.kind() {

@@ -2,8 +2,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::base::{ErrorCode, TopicName};
-use crate::net::{ConnectionError, SecurityError};
+use klog_base::{ErrorCode, TopicName};
+use klog_net::{ConnectionError, SecurityError};
 
 /// Why an operation on the cluster failed.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -76,7 +76,7 @@ impl ClientError {
     /// Whether further attempts to connect are in vain: the listener speaks another protocol, or
     /// refuses this client. Some listeners only close the connection, which a broker that stops also
     /// does; `attempts` in a row tell them apart.
-    pub(in crate::client) fn is_foreign(&self, attempts: u32) -> bool {
+    pub(crate) fn is_foreign(&self, attempts: u32) -> bool {
         let cause = match self {
             ClientError::Unreachable { cause: Some(cause), .. }
             | ClientError::Connection(cause) => cause,
@@ -97,7 +97,7 @@ impl ClientError {
     }
 
     /// `Ok` for NONE, else `Refused`.
-    pub(in crate::client) fn check(
+    pub(crate) fn check(
         code: i16,
         message: Option<&str>,
         what: impl FnOnce() -> String,

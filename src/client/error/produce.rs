@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use super::operation::{BrokerMessage, ClientError};
 use super::transaction::{ErrorClass, TransactionError};
-use crate::base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, TopicName};
 
 /// Why a record was not delivered.
 #[derive(Debug, Clone, thiserror::Error)]

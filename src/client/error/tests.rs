@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 fn any_call(fails: Result<(), impl Into<Error>>) -> Result<(), Error> {
     fails.map_err(Into::into)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{ClientError, ProduceError};
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// Why a call of a transactional producer failed. [`Self::class`] tells how to react.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -13,7 +13,7 @@ use super::super::handle::Purpose;
 use super::GroupShared;
 use super::requests::{self, MemberGeneration};
 use super::start_offsets::fetch_start_offsets;
-use crate::base::{ErrorCode, TopicPartition};
+use klog_base::{ErrorCode, TopicPartition};
 
 /// Runs until the consumer is dropped: fetches committed offsets of new partitions, and commits at
 /// intervals and on demand.

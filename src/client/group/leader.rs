@@ -9,9 +9,9 @@ use tokio::time::Instant;
 use super::super::assignor::{Assignments, Assignor, Member, Members, TopicInfo, Topics};
 use super::super::cluster::Cluster;
 use super::super::handle::Client;
-use crate::base::TopicName;
-use crate::group::protocol::Subscription;
-use crate::wire::join_group::JoinGroupResponseMember;
+use klog_base::TopicName;
+use klog_assignment::protocol::Subscription;
+use klog_wire::join_group::JoinGroupResponseMember;
 
 /// How long the leader waits for topics that are missing from its metadata. The other members wait
 /// for it meanwhile.

@@ -13,7 +13,7 @@ use bytestring::ByteString;
 use tokio::time::Instant;
 
 use super::super::group_offsets::CommittedOffset;
-use crate::base::{ErrorCode, TopicPartition};
+use klog_base::{ErrorCode, TopicPartition};
 
 /// Longer than any wait of a member.
 const FOREVER: Duration = Duration::from_secs(3600);

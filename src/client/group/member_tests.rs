@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::super::group_offsets::CommittedOffset;
 use super::member::{Member, MemberConfig, RebalanceEvent, Step};
-use crate::base::{ErrorCode, TopicPartition};
+use klog_base::{ErrorCode, TopicPartition};
 
 const HEARTBEAT: Duration = Duration::from_secs(3);
 const MAX_POLL: Duration = Duration::from_secs(300);

@@ -15,9 +15,9 @@ use super::GroupShared;
 use super::leader::{self, TopicSnapshot};
 use super::member::Step;
 use super::requests::{self, JoinMetadata, MemberGeneration};
-use crate::base::ErrorCode;
-use crate::wire::join_group::{JoinGroupRequest, JoinGroupResponse};
-use crate::wire::leave_group::LeaveGroupRequest;
+use klog_base::ErrorCode;
+use klog_wire::join_group::{JoinGroupRequest, JoinGroupResponse};
+use klog_wire::leave_group::LeaveGroupRequest;
 
 /// Additional time for the coordinator to complete a rebalance; Kafka's consumer allows the same.
 const REBALANCE_GRACE: Duration = Duration::from_secs(5);

@@ -39,7 +39,7 @@ use super::group_offsets::CommittedOffset;
 use super::handle::{Client, Purpose};
 use super::producer::transaction::GroupMetadata;
 use super::record::{ConsumedRecord, StartAt};
-use crate::base::{TopicName, TopicPartition};
+use klog_base::{TopicName, TopicPartition};
 
 /// Consumes topics as a member of a consumer group. All methods take `&self`; use one `poll` at a
 /// time.
@@ -357,7 +357,7 @@ impl MembershipState {
 }
 
 impl GroupShared {
-    fn refused(&self, code: crate::base::ErrorCode) -> GroupError {
+    fn refused(&self, code: klog_base::ErrorCode) -> GroupError {
         let group = self.config.group.id.clone().unwrap_or_default();
         GroupError::Refused { group, code }
     }

@@ -9,13 +9,13 @@ use bytestring::ByteString;
 use super::super::assignor::{Assignments, Assignor};
 use super::super::config::GroupConfig;
 use super::super::group_offsets::{self, CommittedOffset};
-use crate::base::{TopicName, TopicPartition, group_by_topic};
-use crate::group::protocol::{Assignment, CONSUMER, NEWEST, PartitionsByName, Subscription};
-use crate::wire::heartbeat::HeartbeatRequest;
-use crate::wire::join_group::{JoinGroupRequest, JoinGroupRequestProtocol};
-use crate::wire::leave_group::{LeaveGroupRequest, MemberIdentity};
-use crate::wire::offset_commit::OffsetCommitRequest;
-use crate::wire::sync_group::{SyncGroupRequest, SyncGroupRequestAssignment};
+use klog_base::{TopicName, TopicPartition, group_by_topic};
+use klog_assignment::protocol::{Assignment, CONSUMER, NEWEST, PartitionsByName, Subscription};
+use klog_wire::heartbeat::HeartbeatRequest;
+use klog_wire::join_group::{JoinGroupRequest, JoinGroupRequestProtocol};
+use klog_wire::leave_group::{LeaveGroupRequest, MemberIdentity};
+use klog_wire::offset_commit::OffsetCommitRequest;
+use klog_wire::sync_group::{SyncGroupRequest, SyncGroupRequestAssignment};
 
 /// First version of LeaveGroup that names several members.
 const FIRST_BATCHED_LEAVE: i16 = 3;

@@ -6,7 +6,7 @@ use super::super::error::ClientError;
 use super::super::group_offsets;
 use super::super::handle::Purpose;
 use super::GroupShared;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// # Errors
 /// The error of the request or of one partition. Offsets of other partitions are still applied.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::group_offsets::CommittedOffset;
-use crate::base::TopicPartition;
+use klog_base::TopicPartition;
 
 #[derive(Debug, Default)]
 pub(super) struct StoredOffsets {

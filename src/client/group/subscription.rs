@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::super::admin::Admin;
 use super::super::subscription::Subscription;
 use super::GroupShared;
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 /// Matches topics periodically, and requests a rebalance if the result changes.
 pub(super) async fn watch(shared: Arc<GroupShared>) {

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 
 use super::super::error::ProduceError;
 use super::super::record::RecordMetadata;
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 /// The broker's acknowledgement of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -38,8 +38,8 @@ use super::error::{ClientError, ProduceError};
 use super::handle::Client;
 use super::partitioner::{PartitionChoice, PartitionerInput};
 use super::record::{ProducerRecord, RecordMetadata};
-use crate::base::TopicName;
-use crate::record::HEADER_LEN;
+use klog_base::TopicName;
+use klog_record::HEADER_LEN;
 
 /// How long `send` waits for newer metadata if a record names a partition that the topic does not
 /// have: the topic may have gained it since the last refresh.

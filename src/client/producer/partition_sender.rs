@@ -18,10 +18,10 @@ use super::sender::{Sender, SenderEvent, for_active};
 use super::transaction::DropPolicy;
 use super::window::{BatchId, ProducerIdAndEpoch, Window};
 use super::{ProducerShared, split};
-use crate::base::ErrorCode;
-use crate::net::RequestConnection;
-use crate::wire::init_producer_id::InitProducerIdRequest;
-use crate::wire::produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse};
+use klog_base::ErrorCode;
+use klog_net::RequestConnection;
+use klog_wire::init_producer_id::InitProducerIdRequest;
+use klog_wire::produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse};
 
 /// After a longer pause, a broker may have forgotten the producer.
 const PAUSE: Duration = Duration::from_secs(60);

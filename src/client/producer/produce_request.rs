@@ -7,10 +7,10 @@ use bytes::{Bytes, BytesMut};
 use super::super::config::Acks;
 use super::delivery::BatchMetadata;
 use super::window::{BatchId, ProducerIdAndEpoch};
-use crate::base::{ErrorCode, TopicId, TopicName};
-use crate::record::{BatchHeader, HEADER_LEN};
-use crate::wire::Records;
-use crate::wire::produce::{
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_record::{BatchHeader, HEADER_LEN};
+use klog_wire::Records;
+use klog_wire::produce::{
     PartitionProduceData, PartitionProduceResponse, ProduceRequest, ProduceResponse,
     TopicProduceData,
 };
@@ -164,7 +164,7 @@ const CRC_COVERS_FROM: usize = 21;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::{BatchBuilder, BatchOptions, check_crc};
+    use klog_record::{BatchBuilder, BatchOptions, check_crc};
 
     #[test]
     fn batch_with_a_new_producer_has_a_valid_checksum() {

@@ -15,8 +15,8 @@ use super::super::config::{Compression, ProducerConfig};
 use super::super::error::ProduceError;
 use super::super::record::ProducerRecord;
 use super::delivery::{BatchOutcome, Delivery};
-use crate::base::TopicName;
-use crate::record::{BatchBuilder, BatchOptions, BuildError, Codec, HEADER_LEN};
+use klog_base::TopicName;
+use klog_record::{BatchBuilder, BatchOptions, BuildError, Codec, HEADER_LEN};
 
 /// Buffer space that a new batch reserves at first.
 const FIRST_RESERVATION: usize = 1024;

@@ -17,8 +17,8 @@ use super::ProducerShared;
 use super::partition_sender::PartitionSender;
 use super::produce_request::SentBatch;
 use super::window::ProducerIdAndEpoch;
-use crate::net::RequestConnection;
-use crate::wire::produce::ProduceResponse;
+use klog_net::RequestConnection;
+use klog_wire::produce::ProduceResponse;
 
 /// How often batches are checked for `delivery.timeout.ms`.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(100);

@@ -2,7 +2,7 @@
 
 use super::super::config::ProducerConfig;
 use super::queue::{Batch, codec};
-use crate::record::{BatchBuilder, BatchOptions, records, split_batches};
+use klog_record::{BatchBuilder, BatchOptions, records, split_batches};
 
 /// Returns two batches with half of the records each; `None` for a single record.
 ///

@@ -8,7 +8,7 @@ use arc_swap::{ArcSwap, Guard};
 use super::super::cluster::Cluster;
 use super::super::random::random_u32;
 use super::queue::Queue;
-use crate::base::TopicName;
+use klog_base::TopicName;
 
 #[derive(Debug)]
 pub(super) struct TopicQueues {

@@ -11,8 +11,8 @@ use tokio::time::{sleep, timeout};
 use super::super::coordinator::{Coordinator, CoordinatorType};
 use super::super::error::ClientError;
 use super::super::handle::{Client, Purpose};
-use crate::base::{ErrorCode, TopicId, TopicName, millis};
-use crate::wire::share_group_heartbeat::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
+use klog_base::{ErrorCode, TopicId, TopicName, millis};
+use klog_wire::share_group_heartbeat::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
 /// The group removes a member that could not leave after its session timeout.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);

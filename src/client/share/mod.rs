@@ -21,7 +21,7 @@ use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
 use super::random::random_u32;
 use super::record::ConsumedRecord;
-use crate::base::{TopicId, TopicName};
+use klog_base::{TopicId, TopicName};
 
 /// The longest wait at the only broker, and at one of several.
 const WAIT: Duration = Duration::from_millis(500);

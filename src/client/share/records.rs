@@ -3,9 +3,9 @@
 use super::super::error::ConsumeError;
 use super::super::record::{ConsumedRecord, Header};
 use super::ShareRecord;
-use crate::base::{TopicId, TopicName, with_causes};
-use crate::record::{MAX_DECOMPRESSED_BYTES, records, split_fetched};
-use crate::wire::share_fetch::PartitionData;
+use klog_base::{TopicId, TopicName, with_causes};
+use klog_record::{MAX_DECOMPRESSED_BYTES, records, split_fetched};
+use klog_wire::share_fetch::PartitionData;
 
 /// More offsets without a record are left to the end of their lock.
 const MAX_GAPS: usize = 1 << 20;

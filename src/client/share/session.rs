@@ -6,11 +6,11 @@ use std::time::Duration;
 use super::super::error::{ClientError, ConsumeError};
 use super::records::acquired_records;
 use super::{Acknowledgement, ShareConsumer, ShareRecord};
-use crate::base::{ErrorCode, TopicId, TopicName, group_by_topic, millis};
-use crate::wire::share_acknowledge::{
+use klog_base::{ErrorCode, TopicId, TopicName, group_by_topic, millis};
+use klog_wire::share_acknowledge::{
     AcknowledgePartition, AcknowledgeTopic, AcknowledgementBatch, ShareAcknowledgeRequest,
 };
-use crate::wire::share_fetch::{
+use klog_wire::share_fetch::{
     FetchPartition, FetchTopic, ForgottenTopic, ShareFetchRequest, ShareFetchResponse,
 };
 

@@ -3,8 +3,8 @@
 use bytestring::ByteString;
 
 use super::GroupCoordinator;
-use crate::base::{LeaderEpoch, TopicPartition};
-use crate::group::CommittedOffset;
+use klog_base::{LeaderEpoch, TopicPartition};
+use klog_group::CommittedOffset;
 
 impl GroupCoordinator {
     /// The partitions whose groups this broker serves, each with its leader epoch.

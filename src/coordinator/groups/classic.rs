@@ -6,9 +6,9 @@ use tokio::sync::oneshot;
 
 use super::partition::PendingReply;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::Durable;
-use crate::group::{
+use klog_base::ErrorCode;
+use crate::leadership::Durable;
+use klog_group::{
     ClassicGroup, Group, JoinGroup, JoinGroupReply, LeavingMember, SyncGroup, SyncGroupReply,
 };
 

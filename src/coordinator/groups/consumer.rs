@@ -5,13 +5,13 @@ use bytestring::ByteString;
 use super::image_topics::TopicFilter;
 use super::update::Changes;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
-use crate::base::{ErrorCode, TopicId, TopicPartition};
-use crate::coordinator::leadership::Durable;
-use crate::group::{
+use klog_base::{ErrorCode, TopicId, TopicPartition};
+use crate::leadership::Durable;
+use klog_group::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings,
     CoordinatorRecord, Group, Heartbeat, HeartbeatReply,
 };
-use crate::meta::{GROUP_VERSION_FEATURE, group_config};
+use klog_meta::{GROUP_VERSION_FEATURE, group_config};
 
 impl GroupCoordinator {
     /// Whether the cluster's `group.version` allows the consumer protocol.

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::group::{Heartbeat, JoinGroup, ShareHeartbeat, SyncGroup};
+use klog_group::{Heartbeat, JoinGroup, ShareHeartbeat, SyncGroup};
 
 pub fn text(text: &ByteString) -> ByteString {
     ByteString::from(&**text)

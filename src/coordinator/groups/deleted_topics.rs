@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use super::{CoordinatedGroup, GroupCoordinator};
-use crate::base::{TopicId, TopicName};
-use crate::group::CoordinatorRecord;
-use crate::meta::Image;
+use klog_base::{TopicId, TopicName};
+use klog_group::CoordinatorRecord;
+use klog_meta::Image;
 
 /// The start of a hidden name. The topic's id follows.
 const HIDDEN: &str = "__klog_trash.";

@@ -3,10 +3,10 @@
 use bytestring::ByteString;
 
 use super::GroupCoordinator;
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::Durable;
-use crate::group::streams::StreamsGroupDescription;
-use crate::group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
+use klog_base::ErrorCode;
+use crate::leadership::Durable;
+use klog_group::streams::StreamsGroupDescription;
+use klog_group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 
 /// A group of either protocol.
 #[derive(Debug)]

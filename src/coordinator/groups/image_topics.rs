@@ -6,9 +6,9 @@ use bytestring::ByteString;
 use parking_lot::Mutex;
 
 use super::GroupCoordinator;
-use crate::base::TopicId;
-use crate::group::Topics;
-use crate::meta::Image;
+use klog_base::TopicId;
+use klog_group::Topics;
+use klog_meta::Image;
 
 /// Numbers the metadata images: the last one seen, and its number.
 #[derive(Debug, Default)]

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use super::GroupCoordinator;
 use super::loaded_partition::LoadedPartition;
 use super::partition::{CoordinatedGroup, GroupPartition};
-use crate::coordinator::id_partitioner::IdPartitioner;
-use crate::coordinator::leadership::Leadership;
-use crate::group::{ClassicGroup, Group};
-use crate::meta::Image;
+use crate::id_partitioner::IdPartitioner;
+use crate::leadership::Leadership;
+use klog_group::{ClassicGroup, Group};
+use klog_meta::Image;
 
 impl GroupCoordinator {
     /// Loads partitions, and serves each as soon as possible. Drops the offsets of topics that
     /// `image` lacks. Blocking.
-    pub(in crate::coordinator) fn load(&self, to_load: Vec<Leadership>, image: &Arc<Image>) {
+    pub(crate) fn load(&self, to_load: Vec<Leadership>, image: &Arc<Image>) {
         let Some(partitioner) = self.partitions.partitioner() else { return };
         let has_records = !to_load.iter().all(Leadership::is_empty);
         for leadership in to_load {

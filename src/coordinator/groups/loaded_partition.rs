@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use bytestring::ByteString;
 
-use crate::coordinator::id_partitioner::IdPartitioner;
-use crate::coordinator::leadership::Leadership;
-use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
-use crate::group::{
+use crate::id_partitioner::IdPartitioner;
+use crate::leadership::Leadership;
+use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
+use klog_group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
     RecordError, ShareGroup, ShareGroupRecord, StreamsGroup,
 };
-use crate::record::{Batch, records};
+use klog_record::{Batch, records};
 
 /// The state that one partition of `__consumer_offsets` holds.
 pub(super) struct LoadedPartition {

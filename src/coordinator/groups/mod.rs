@@ -39,13 +39,13 @@ use self::timer::Timer;
 use super::leadership::Durable;
 use super::led_partitions::LedPartitions;
 use super::topic::CoordinatorTopic;
-use crate::base::{ErrorCode, TopicPartition};
-use crate::group::{
+use klog_base::{ErrorCode, TopicPartition};
+use klog_group::{
     Assignor, ClassicGroupSettings, ConsumerGroupSettings, CoordinatorRecord, MigrationPolicy, Now,
     Ticket,
 };
-use crate::os::steady_ms;
-use crate::partition::Storage;
+use klog_os::steady_ms;
+use klog_partition::Storage;
 
 /// Group ids have to fit a record's key together with a topic name.
 const ID_AT_MOST: usize = 32_000;

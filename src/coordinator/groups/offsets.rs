@@ -7,12 +7,12 @@ use bytestring::ByteString;
 use super::deleted_topics::hidden_topic;
 use super::store::AppendedRecords;
 use super::{CoordinatedGroup, GroupCoordinator, GroupPartition, SharedGroup};
-use crate::base::{ErrorCode, PartitionIndex, TopicPartition};
-use crate::coordinator::leadership::Durable;
-use crate::group::{CommittedOffset, Committer, CoordinatorRecord, Group};
-use crate::log::VerificationGuard;
-use crate::meta::Topic;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_base::{ErrorCode, PartitionIndex, TopicPartition};
+use crate::leadership::Durable;
+use klog_group::{CommittedOffset, Committer, CoordinatorRecord, Group};
+use klog_log::VerificationGuard;
+use klog_meta::Topic;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 
 /// An OffsetCommit or a TxnOffsetCommit.
 #[derive(Clone, Debug)]
@@ -86,7 +86,7 @@ impl GroupCoordinator {
     /// it answers.
     ///
     /// # Errors
-    /// As [`ClassicGroup::check_commit`](crate::group::ClassicGroup::check_commit); those of the
+    /// As [`ClassicGroup::check_commit`](klog_group::ClassicGroup::check_commit); those of the
     /// transaction's coordinator; COORDINATOR_NOT_AVAILABLE if the disk failed; as
     /// [`GroupCoordinator::check`].
     pub fn commit_offsets(
@@ -214,7 +214,7 @@ impl GroupCoordinator {
     /// Returns the committed offsets of a group, for a member or any other client.
     ///
     /// # Errors
-    /// As [`ConsumerGroup::check_fetch`](crate::group::ConsumerGroup::check_fetch) and
+    /// As [`ConsumerGroup::check_fetch`](klog_group::ConsumerGroup::check_fetch) and
     /// [`GroupCoordinator::check`].
     pub fn committed_offsets(
         &self,

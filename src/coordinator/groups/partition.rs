@@ -8,9 +8,9 @@ use parking_lot::{Mutex, RwLock};
 use tokio::sync::oneshot;
 
 use super::copied;
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::{Durable, Leadership, until_durable};
-use crate::group::{
+use klog_base::ErrorCode;
+use crate::leadership::{Durable, Leadership, until_durable};
+use klog_group::{
     ClassicGroup, ClassicGroupSettings, CommittedOffsets, CoordinatorRecord, Group, JoinGroupReply,
     Now, SyncGroupReply, Ticket,
 };

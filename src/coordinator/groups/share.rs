@@ -8,15 +8,15 @@ use bytestring::ByteString;
 use tokio::task::JoinSet;
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup, copied};
-use crate::base::{ErrorCode, TopicId};
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::coordinator::shares::StateClient;
-use crate::group::{
+use klog_base::{ErrorCode, TopicId};
+use crate::leadership::{Durable, until_durable};
+use crate::shares::StateClient;
+use klog_group::{
     ConsumerGroupError, CoordinatorRecord, Group, ShareGroup, ShareGroupRecord, ShareGroupSettings,
     ShareHeartbeat, ShareHeartbeatReply, StateChange, StatePartition,
 };
-use crate::meta::{SHARE_VERSION_FEATURE, share_group_config};
-use crate::share::ShareKey;
+use klog_meta::{SHARE_VERSION_FEATURE, share_group_config};
+use klog_share::ShareKey;
 
 /// A change that its group has stored as an intent. The group makes no other one until this one has
 /// [run](GroupCoordinator::initialize).

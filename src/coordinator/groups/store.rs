@@ -3,16 +3,16 @@
 use bytestring::ByteString;
 
 use super::{GroupCoordinator, OffsetsTransaction};
-use crate::base::{ErrorCode, Millis, with_causes};
-use crate::coordinator::leadership::{
+use klog_base::{ErrorCode, Millis, with_causes};
+use crate::leadership::{
     Durable, Leadership, TxnRefusal, append_error_code, begin_verification,
 };
-use crate::coordinator::topic::build;
-use crate::group::CoordinatorRecord;
-use crate::log::{Verification, VerificationGuard};
-use crate::record::{Batch, BatchOptions, BatchProducer};
-use crate::replica::AppendError;
-use crate::txn::TxnVersion;
+use crate::topic::build;
+use klog_group::CoordinatorRecord;
+use klog_log::{Verification, VerificationGuard};
+use klog_record::{Batch, BatchOptions, BatchProducer};
+use klog_replica::AppendError;
+use klog_txn::TxnVersion;
 
 /// The position of appended records.
 pub struct AppendedRecords {

@@ -6,12 +6,12 @@ use bytestring::ByteString;
 
 use super::consumer::write_failed;
 use super::{CoordinatedGroup, GroupCoordinator};
-use crate::base::{ErrorCode, shortened};
-use crate::config::StreamsGroupConfig;
-use crate::coordinator::leadership::Durable;
-use crate::group::streams::{StreamsHeartbeat, StreamsHeartbeatReply, StreamsSettings};
-use crate::group::{ConsumerGroupError, CoordinatorRecord, Group, Now, StreamsGroup};
-use crate::meta::{ConfigResource, STREAMS_VERSION_FEATURE, effective_config};
+use klog_base::{ErrorCode, shortened};
+use klog_config::StreamsGroupConfig;
+use crate::leadership::Durable;
+use klog_group::streams::{StreamsHeartbeat, StreamsHeartbeatReply, StreamsSettings};
+use klog_group::{ConsumerGroupError, CoordinatorRecord, Group, Now, StreamsGroup};
+use klog_meta::{ConfigResource, STREAMS_VERSION_FEATURE, effective_config};
 
 impl GroupCoordinator {
     /// Checks that the cluster's `streams.version` allows Streams groups.

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::{GroupCoordinator, GroupPartition, SharedGroup, streams};
-use crate::group::{CoordinatorRecord, Group};
+use klog_group::{CoordinatorRecord, Group};
 
 /// A timer that is this late shows that the process has not run for a while.
 const LATE_MS: i64 = 20;

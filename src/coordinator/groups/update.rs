@@ -2,9 +2,9 @@
 //! is answered.
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup};
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::Durable;
-use crate::group::{ConsumerGroupRecord, CoordinatorRecord, Effect, Group};
+use klog_base::ErrorCode;
+use crate::leadership::Durable;
+use klog_group::{ConsumerGroupRecord, CoordinatorRecord, Effect, Group};
 
 /// The results of a change.
 #[derive(Debug, Default)]

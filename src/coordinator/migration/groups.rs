@@ -7,11 +7,11 @@ use bytestring::ByteString;
 
 use super::topic::{MoveError, MovedRecord, Purpose, RECORDS_PER_BATCH, SurveyedTopic, is_removal};
 use super::transactions::Transactions;
-use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits, read_all};
-use crate::group::merge::{GroupCopy, TimedRecord, merge};
-use crate::group::{CoordinatorRecord, RecordError};
-use crate::record::{Batch, records};
-use crate::txn::TxnState;
+use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits, read_all};
+use klog_group::merge::{GroupCopy, TimedRecord, merge};
+use klog_group::{CoordinatorRecord, RecordError};
+use klog_record::{Batch, records};
+use klog_txn::TxnState;
 
 pub fn copy_misplaced(
     topic: &SurveyedTopic<'_>,

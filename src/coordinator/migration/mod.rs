@@ -18,8 +18,8 @@ use self::topic::{MoveError, SurveyedTopic};
 use self::transactions::Transactions;
 use super::leadership::Leadership;
 use super::topic::CoordinatorTopic;
-use crate::base::with_causes;
-use crate::partition::Storage;
+use klog_base::with_causes;
+use klog_partition::Storage;
 
 const IDS_PER_LOG_LINE: usize = 4;
 

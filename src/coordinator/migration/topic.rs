@@ -7,20 +7,21 @@ use std::convert::Infallible;
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::base::{ErrorCode, Millis};
-use crate::coordinator::id_partitioner::IdPartitioner;
-use crate::coordinator::leadership::{Leadership, TxnRefusal, begin_verification};
-use crate::coordinator::topic::{
+use klog_base::{ErrorCode, Millis};
+use crate::id_partitioner::IdPartitioner;
+use crate::leadership::{Leadership, TxnRefusal, begin_verification};
+use crate::topic::{
     CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, Unwritable, build, marker_commits, read_all,
 };
-use crate::group::CoordinatorRecord;
-use crate::log::{StorageError, Verification};
-use crate::partition::Storage;
-use crate::record::{Batch, BatchOptions, BatchProducer, Checked, Record, records};
-use crate::replica::AppendError;
-use crate::txn::{Transaction, TxnVersion};
-use crate::wire::EncodeError;
-use crate::{group, txn};
+use klog_group::CoordinatorRecord;
+use klog_log::{StorageError, Verification};
+use klog_partition::Storage;
+use klog_record::{Batch, BatchOptions, BatchProducer, Checked, Record, records};
+use klog_replica::AppendError;
+use klog_txn::{Transaction, TxnVersion};
+use klog_wire::EncodeError;
+use klog_group as group;
+use klog_txn as txn;
 
 /// The header of records that a move wrote; only that of a copy has a value. Kafka ignores headers
 /// in these topics.

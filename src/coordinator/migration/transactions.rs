@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use super::topic::{MoveError, Purpose, SurveyedTopic};
-use crate::base::TopicPartition;
-use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError, read_all};
-use crate::coordinator::txns::txn_version;
-use crate::record::records;
-use crate::txn::{RecordError, Transaction, decode, encode};
+use klog_base::TopicPartition;
+use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, read_all};
+use crate::txns::txn_version;
+use klog_record::records;
+use klog_txn::{RecordError, Transaction, decode, encode};
 
 /// The states of transactional ids in their right partitions.
 pub struct Transactions<'a> {

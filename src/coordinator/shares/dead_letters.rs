@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use super::partition::SharePartition;
 use super::read::{self, led};
-use crate::base::{ErrorCode, Offset, TopicId, with_causes};
-use crate::config::{DEAD_LETTERS_ENABLED, ShareGroupConfig};
-use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, build};
-use crate::log::Log;
-use crate::meta::{Command, ConfigResource, NewTopic, Topic, effective_config};
-use crate::record::{Batch, BatchOptions, Record, records, split_batches};
-use crate::share::DeadLetters;
-use crate::wire::Records;
-use crate::wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use klog_base::{ErrorCode, Offset, TopicId, with_causes};
+use klog_config::{DEAD_LETTERS_ENABLED, ShareGroupConfig};
+use crate::topic::{DECOMPRESSED_AT_MOST, build};
+use klog_log::Log;
+use klog_meta::{Command, ConfigResource, NewTopic, Topic, effective_config};
+use klog_record::{Batch, BatchOptions, Record, records, split_batches};
+use klog_share::DeadLetters;
+use klog_wire::Records;
+use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
 const RETRY: Duration = Duration::from_millis(500);
 /// A warning follows after this many failures in a row, and again every minute.

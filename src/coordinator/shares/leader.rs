@@ -14,11 +14,11 @@ use parking_lot::Mutex;
 use super::partition::SharePartition;
 use super::read::led;
 use super::state_client::StateClient;
-use crate::base::{ErrorCode, TopicId};
-use crate::config::ShareGroupConfig;
-use crate::meta::{Image, share_group_config};
-use crate::os::steady_ms;
-use crate::share::ShareKey;
+use klog_base::{ErrorCode, TopicId};
+use klog_config::ShareGroupConfig;
+use klog_meta::{Image, share_group_config};
+use klog_os::steady_ms;
+use klog_share::ShareKey;
 
 /// The most partitions in a session.
 const MAX_PARTITIONS: usize = 100_000;
@@ -31,7 +31,7 @@ type PartitionId = (TopicId, i32);
 /// Counts since the start.
 #[derive(Debug, Default)]
 pub struct ShareStats {
-    /// Records, by the number of their [`AckType`](crate::share::AckType).
+    /// Records, by the number of their [`AckType`](klog_share::AckType).
     pub acknowledged: [AtomicU64; 5],
     pub expired_locks: AtomicU64,
     pub dead_letters: AtomicU64,

@@ -14,13 +14,13 @@ use tokio::sync::watch;
 
 use super::leader::Context;
 use super::read::{self, Batches, Found};
-use crate::base::{ErrorCode, Millis, Offset, Protection};
-use crate::config::{ShareGroupConfig, ShareReset};
-use crate::coordinator::leadership::Leadership;
-use crate::log::Read;
-use crate::os::steady_ms;
-use crate::partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};
-use crate::share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey};
+use klog_base::{ErrorCode, Millis, Offset, Protection};
+use klog_config::{ShareGroupConfig, ShareReset};
+use crate::leadership::Leadership;
+use klog_log::Read;
+use klog_os::steady_ms;
+use klog_partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};
+use klog_share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey};
 
 /// The longest wait of an acknowledgement for its write, as in Kafka.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);

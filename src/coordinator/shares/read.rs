@@ -2,13 +2,13 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::base::{ErrorCode, Offset, TopicId};
-use crate::coordinator::leadership::Leadership;
-use crate::log::{AbortedTxn, Log, LogSlice, Read, ReadError};
-use crate::partition::{Slot, Storage};
-use crate::record::{BatchHeader, split_batches};
-use crate::remote::RemoteBatches;
-use crate::share::{Acquired, LogBatch};
+use klog_base::{ErrorCode, Offset, TopicId};
+use crate::leadership::Leadership;
+use klog_log::{AbortedTxn, Log, LogSlice, Read, ReadError};
+use klog_partition::{Slot, Storage};
+use klog_record::{BatchHeader, split_batches};
+use klog_remote::RemoteBatches;
+use klog_share::{Acquired, LogBatch};
 
 /// A partition that this broker leads.
 pub(super) fn led(storage: &Storage, topic: TopicId, index: i32) -> Result<Leadership, ErrorCode> {

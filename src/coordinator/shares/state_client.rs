@@ -6,13 +6,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::store::ShareCoordinator;
-use crate::base::ErrorCode;
-use crate::cluster::Peers;
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::coordinator::topic::CoordinatorTopic;
-use crate::partition::Storage;
-use crate::share::{ShareKey, ShareState, StateRange, StateUpdate};
-use crate::wire::{
+use klog_base::ErrorCode;
+use klog_cluster::Peers;
+use crate::leadership::{Durable, until_durable};
+use crate::topic::CoordinatorTopic;
+use klog_partition::Storage;
+use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
+use klog_wire::{
     Request, delete_share_group_state as delete, initialize_share_group_state as initialize,
     read_share_group_state as read, read_share_group_state_summary as summary,
     write_share_group_state as write,
@@ -186,7 +186,7 @@ impl StateClient {
 
     /// The high watermark of a partition, from its leader.
     pub async fn end_offset(&self, key: &ShareKey) -> Option<i64> {
-        use crate::wire::list_offsets::{
+        use klog_wire::list_offsets::{
             ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
         };
         let image = self.storage.image();

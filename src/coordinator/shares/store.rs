@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::base::{ErrorCode, with_causes};
-use crate::coordinator::leadership::{Durable, Leadership, append_error_code};
-use crate::coordinator::led_partitions::{LedPartitions, PartitionsNow};
-use crate::coordinator::topic::{CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, build};
-use crate::partition::Storage;
-use crate::record::{Batch, BatchOptions, records};
-use crate::share::{ShareKey, ShareState, StateRecord, StateRecordError, StateUpdate};
+use klog_base::{ErrorCode, with_causes};
+use crate::leadership::{Durable, Leadership, append_error_code};
+use crate::led_partitions::{LedPartitions, PartitionsNow};
+use crate::topic::{CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, build};
+use klog_partition::Storage;
+use klog_record::{Batch, BatchOptions, records};
+use klog_share::{ShareKey, ShareState, StateRecord, StateRecordError, StateUpdate};
 
 /// After this many updates the next one is a snapshot, as in Kafka.
 const UPDATES_PER_SNAPSHOT: u32 = 500;

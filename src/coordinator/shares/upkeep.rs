@@ -2,8 +2,8 @@
 //! coordinator writes idle states again, and deletes the log below the oldest snapshot.
 
 use super::store::{ShareCoordinator, StatePartition};
-use crate::base::{Offset, with_causes};
-use crate::share::StateRecord;
+use klog_base::{Offset, with_causes};
+use klog_share::StateRecord;
 
 impl ShareCoordinator {
     /// Also deletes the states of deleted topics. Blocking.

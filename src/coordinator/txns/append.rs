@@ -9,13 +9,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::{InTransaction, TransactionCoordinator};
-use crate::base::{ErrorCode, TopicPartition, group_by_topic};
-use crate::cluster::Peers;
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::coordinator::topic::CoordinatorTopic;
-use crate::meta::verifies_transactions;
-use crate::txn::TxnVersion;
-use crate::wire::add_partitions_to_txn::{
+use klog_base::{ErrorCode, TopicPartition, group_by_topic};
+use klog_cluster::Peers;
+use crate::leadership::{Durable, until_durable};
+use crate::topic::CoordinatorTopic;
+use klog_meta::verifies_transactions;
+use klog_txn::TxnVersion;
+use klog_wire::add_partitions_to_txn::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
 

@@ -4,9 +4,9 @@ use bytestring::ByteString;
 use regex::Regex;
 
 use super::TransactionCoordinator;
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::Durable;
-use crate::txn::Transaction;
+use klog_base::ErrorCode;
+use crate::leadership::Durable;
+use klog_txn::Transaction;
 
 /// A transactional id and its state.
 pub type ListedTransaction = (ByteString, Transaction);

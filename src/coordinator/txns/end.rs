@@ -6,9 +6,9 @@ use std::time::Instant;
 use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
-use crate::base::{ErrorCode, Protection};
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::txn::{EndDecision, EndRequest, ProducerIdAndEpoch, Rejection, TxnVersion};
+use klog_base::{ErrorCode, Protection};
+use crate::leadership::{Durable, until_durable};
+use klog_txn::{EndDecision, EndRequest, ProducerIdAndEpoch, Rejection, TxnVersion};
 
 impl TransactionCoordinator {
     /// Whether an EndTxn may be late, so that its connection has to close. A client that still waits
@@ -22,7 +22,7 @@ impl TransactionCoordinator {
     /// that, so that the producer can begin the next transaction at once.
     ///
     /// # Errors
-    /// As [`Transaction::end`](crate::txn::Transaction::end); INVALID_PRODUCER_ID_MAPPING for an
+    /// As [`Transaction::end`](klog_txn::Transaction::end); INVALID_PRODUCER_ID_MAPPING for an
     /// unknown id; as [`TransactionCoordinator::check`].
     pub async fn end(
         self: &Arc<Self>,

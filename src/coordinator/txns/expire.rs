@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::TransactionCoordinator;
 use super::partition::ids_of;
-use crate::base::millis;
+use klog_base::millis;
 
 /// The interval between attempts to write missing markers.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);

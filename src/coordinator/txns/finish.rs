@@ -9,10 +9,10 @@ use tokio::task::JoinHandle;
 
 use super::markers::Marker;
 use super::{TransactionCoordinator, TxnPartition};
-use crate::base::{ErrorCode, Protection, TopicPartition};
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::partition::Unacknowledged;
-use crate::txn::Transaction;
+use klog_base::{ErrorCode, Protection, TopicPartition};
+use crate::leadership::{Durable, until_durable};
+use klog_partition::Unacknowledged;
+use klog_txn::Transaction;
 
 /// A transaction with more partitions writes its markers on the blocking pool.
 const PARTITIONS_WRITTEN_INLINE: usize = 32;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::{TransactionCoordinator, TxnPartition};
-use crate::base::ErrorCode;
-use crate::coordinator::leadership::{Durable, until_durable};
-use crate::txn::{InitDecision, InitRequest, ProducerIdAndEpoch, Rejection, Transaction};
+use klog_base::ErrorCode;
+use crate::leadership::{Durable, until_durable};
+use klog_txn::{InitDecision, InitRequest, ProducerIdAndEpoch, Rejection, Transaction};
 
 impl TransactionCoordinator {
     /// Assigns a transactional id to a producer. The previous producer is fenced, and its open

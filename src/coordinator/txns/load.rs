@@ -7,12 +7,12 @@ use std::time::Instant;
 use super::loaded_partition::{LoadedPartition, Outcome};
 use super::orphaned::end_orphaned;
 use super::{TransactionCoordinator, TxnPartition};
-use crate::coordinator::leadership::Leadership;
+use crate::leadership::Leadership;
 
 impl TransactionCoordinator {
     /// Loads partitions whose leadership began at `won`, and serves each as soon as possible.
     /// Blocking.
-    pub(in crate::coordinator) fn load(&self, to_load: Vec<Leadership>, won: Instant) {
+    pub(crate) fn load(&self, to_load: Vec<Leadership>, won: Instant) {
         for loaded in to_load.into_iter().filter_map(|leadership| self.read(leadership)) {
             let partition = TxnPartition::new(loaded.leadership.clone(), won, loaded.transactions);
             self.partitions.loaded(&loaded.leadership, Ok(Arc::new(partition)));
@@ -21,7 +21,7 @@ impl TransactionCoordinator {
 
     /// Loads all transactional ids of the cluster, and ends orphaned transactions. No id is served
     /// before the end, so no transaction begins meanwhile. Blocking.
-    pub(in crate::coordinator) fn load_all(&self, to_load: Vec<Leadership>, won: Instant) {
+    pub(crate) fn load_all(&self, to_load: Vec<Leadership>, won: Instant) {
         let mut outcomes: HashMap<i64, Outcome> = HashMap::new();
         let mut partitions: Vec<Arc<TxnPartition>> = Vec::with_capacity(to_load.len());
         for partition in to_load.into_iter().filter_map(|leadership| self.read(leadership)) {

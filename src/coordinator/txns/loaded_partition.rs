@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytestring::ByteString;
 
-use crate::base::TopicPartition;
-use crate::coordinator::id_partitioner::IdPartitioner;
-use crate::coordinator::leadership::Leadership;
-use crate::coordinator::topic::{DECOMPRESSED_AT_MOST, LoadError};
-use crate::record::{Batch, records};
-use crate::txn::{RecordError, Transaction, TxnVersion, decode};
+use klog_base::TopicPartition;
+use crate::id_partitioner::IdPartitioner;
+use crate::leadership::Leadership;
+use crate::topic::{DECOMPRESSED_AT_MOST, LoadError};
+use klog_record::{Batch, records};
+use klog_txn::{RecordError, Transaction, TxnVersion, decode};
 
 /// The recorded outcome of a transaction.
 #[derive(Clone, Debug)]

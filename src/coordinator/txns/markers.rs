@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::base::ErrorCode;
-use crate::coordinator::groups::GroupCoordinator;
-use crate::coordinator::leadership::Durable;
-use crate::coordinator::topic::CoordinatorTopic;
-use crate::log::{self, EndTxn};
-use crate::os::Os;
-use crate::partition::{Partitions, Slot};
-use crate::replica::AppendError;
+use klog_base::ErrorCode;
+use crate::groups::GroupCoordinator;
+use crate::leadership::Durable;
+use crate::topic::CoordinatorTopic;
+use klog_log::{self as log, EndTxn};
+use klog_os::Os;
+use klog_partition::{Partitions, Slot};
+use klog_replica::AppendError;
 
 pub type Marker = EndTxn;
 

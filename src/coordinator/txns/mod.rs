@@ -35,11 +35,11 @@ use self::remote_markers::RemoteMarkers;
 use super::leadership::Durable;
 use super::led_partitions::LedPartitions;
 use super::producer_ids::ProducerIds;
-use crate::base::{ErrorCode, TopicPartition};
-use crate::cluster::Peers;
-use crate::meta::TRANSACTION_VERSION_FEATURE;
-use crate::partition::Storage;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_base::{ErrorCode, TopicPartition};
+use klog_cluster::Peers;
+use klog_meta::TRANSACTION_VERSION_FEATURE;
+use klog_partition::Storage;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 
 /// Transactional ids have to fit a record's key.
 const ID_AT_MOST: usize = 32_000;
@@ -140,7 +140,7 @@ impl TransactionCoordinator {
     /// Adds partitions to a transaction. The caller waits for [`Durable`] before it answers.
     ///
     /// # Errors
-    /// As [`Transaction::add`](crate::txn::Transaction::add); INVALID_PRODUCER_ID_MAPPING for an
+    /// As [`Transaction::add`](klog_txn::Transaction::add); INVALID_PRODUCER_ID_MAPPING for an
     /// unknown id; as [`TransactionCoordinator::check`].
     pub fn add(
         &self,
@@ -162,7 +162,7 @@ impl TransactionCoordinator {
     /// answers.
     ///
     /// # Errors
-    /// As [`Transaction::verify`](crate::txn::Transaction::verify); INVALID_PRODUCER_ID_MAPPING for
+    /// As [`Transaction::verify`](klog_txn::Transaction::verify); INVALID_PRODUCER_ID_MAPPING for
     /// an unknown id; as [`TransactionCoordinator::check`].
     pub fn verify(
         &self,

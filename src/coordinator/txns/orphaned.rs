@@ -12,11 +12,11 @@ use super::loaded_partition::Outcome;
 use super::markers::Marker;
 use super::partition::ids_of;
 use super::{TransactionCoordinator, TxnPartition};
-use crate::base::{Millis, Offset, TopicPartition, with_causes};
-use crate::coordinator::loader::is_single_node;
-use crate::coordinator::topic::{LoadError, read_between};
-use crate::partition::Partition;
-use crate::txn::{RecordError, TxnState, TxnVersion};
+use klog_base::{Millis, Offset, TopicPartition, with_causes};
+use crate::loader::is_single_node;
+use crate::topic::{LoadError, read_between};
+use klog_partition::Partition;
+use klog_txn::{RecordError, TxnState, TxnVersion};
 
 /// A transaction that is open in a partition.
 struct OpenTransaction {

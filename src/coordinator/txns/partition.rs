@@ -7,8 +7,8 @@ use std::time::Instant;
 use bytestring::ByteString;
 use parking_lot::{Mutex, RwLock};
 
-use crate::coordinator::leadership::{Durable, Leadership};
-use crate::txn::{ProducerIdAndEpoch, Transaction};
+use crate::leadership::{Durable, Leadership};
+use klog_txn::{ProducerIdAndEpoch, Transaction};
 
 /// A transactional id, shared by requests and background tasks.
 pub type SharedTxn = Arc<Mutex<CoordinatedTxn>>;

@@ -8,9 +8,9 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 use super::markers::Marker;
-use crate::base::{ErrorCode, TopicPartition, group_by_topic};
-use crate::cluster::Peers;
-use crate::wire::write_txn_markers::{
+use klog_base::{ErrorCode, TopicPartition, group_by_topic};
+use klog_cluster::Peers;
+use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerResult, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
 };
 

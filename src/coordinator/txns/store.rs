@@ -3,11 +3,11 @@
 use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
-use crate::base::{ErrorCode, with_causes};
-use crate::coordinator::leadership::{Durable, append_error_code};
-use crate::coordinator::topic::build;
-use crate::record::BatchOptions;
-use crate::txn::{Transaction, encode, tombstone};
+use klog_base::{ErrorCode, with_causes};
+use crate::leadership::{Durable, append_error_code};
+use crate::topic::build;
+use klog_record::BatchOptions;
+use klog_txn::{Transaction, encode, tombstone};
 
 impl TransactionCoordinator {
     /// Writes the next state of a transaction, and replaces the present one after that. The caller

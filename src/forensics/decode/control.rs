@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::json;
-use crate::record::control::{ControlRecord, DirectoryId, LeaderChange, Voter};
+use klog_record::control::{ControlRecord, DirectoryId, LeaderChange, Voter};
 
 /// Appends a control record as JSON, for example `{"type":"commit","coordinator_epoch":3}`. Shows
 /// an undecodable record as hex, with the type from its key.

@@ -14,9 +14,9 @@ use bytes::Bytes;
 
 pub use control::write_control;
 
-use crate::base::Cursor;
-use crate::meta::MetadataRecord;
-use crate::wire::{Schema, StoredRecord};
+use klog_base::Cursor;
+use klog_meta::MetadataRecord;
+use klog_wire::{Schema, StoredRecord};
 
 /// A topic whose records can be decoded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,10 +40,10 @@ pub enum Secrets {
 
 static GROUPS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| {
     let shown_only = retired_records::OF_GROUPS.into_iter();
-    crate::group::stored().into_iter().chain(shown_only.map(first_version)).collect()
+    klog_group::stored().into_iter().chain(shown_only.map(first_version)).collect()
 });
-static SHARES: LazyLock<Vec<StoredRecord>> = LazyLock::new(crate::share::stored);
-static TRANSACTIONS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| vec![crate::txn::stored()]);
+static SHARES: LazyLock<Vec<StoredRecord>> = LazyLock::new(klog_share::stored);
+static TRANSACTIONS: LazyLock<Vec<StoredRecord>> = LazyLock::new(|| vec![klog_txn::stored()]);
 
 fn first_version((kind, key, value): (i16, &'static Schema, &'static Schema)) -> StoredRecord {
     StoredRecord { kind, key, value, newest: 0, flexible_from: 0 }

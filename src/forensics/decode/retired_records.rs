@@ -3,7 +3,7 @@
 
 use bytestring::ByteString;
 
-use crate::wire::{Fields, Schema, Uuid, message};
+use klog_wire::{Fields, Schema, Uuid, message};
 
 message! {
     ConsumerGroupPartitionMetadataKey {

@@ -9,8 +9,8 @@ use bytes::Bytes;
 
 use super::Secrets;
 use super::json;
-use crate::base::{Cursor, CursorError, TopicId};
-use crate::wire::{Field, Schema, Type};
+use klog_base::{Cursor, CursorError, TopicId};
+use klog_wire::{Field, Schema, Type};
 
 /// A record that does not match its schema.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use super::partition::PartitionView;
-use crate::forensics::committed_records::for_each_committed_record;
-use crate::forensics::segment_reader::Segments;
-use crate::group::ShareGroupRecord;
-use crate::group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, StreamsGroupRecord};
-use crate::log::StorageError;
-use crate::os::Disk;
+use crate::committed_records::for_each_committed_record;
+use crate::segment_reader::Segments;
+use klog_group::ShareGroupRecord;
+use klog_group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, StreamsGroupRecord};
+use klog_log::StorageError;
+use klog_os::Disk;
 
 /// Identifies a committed offset.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -107,7 +107,7 @@ pub fn transactions(
         &view.outcomes,
         |record| {
             let Some(key) = record.key else { return };
-            if let Ok(Some((id, known))) = crate::txn::decode(key, record.value) {
+            if let Ok(Some((id, known))) = klog_txn::decode(key, record.value) {
                 match known {
                     Some(known) => drop(last.insert(id, known)),
                     None => drop(last.remove(&id)),

@@ -3,7 +3,7 @@
 mod coordinator_state;
 mod partition;
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     CLEAN_SHUTDOWN, LEADER_EPOCH_CHECKPOINT, LOG_START_CHECKPOINT, META_PROPERTIES,
     RECOVERY_POINT_CHECKPOINT, REPLICATION_CHECKPOINT,
 };
@@ -17,11 +17,11 @@ use super::cluster_metadata::Metadata;
 use super::decode::InternalTopic;
 use super::partition_dir::PartitionDir;
 use super::verify::{DataDir, MISSING_PARTITION};
-use crate::base::{Offset, TopicPartition, in_parallel};
-use crate::log::{
+use klog_base::{Offset, TopicPartition, in_parallel};
+use klog_log::{
     MetaPropertiesFile, PartitionOffsets, StorageError, read_meta_properties, read_offsets,
 };
-use crate::os::Disk;
+use klog_os::Disk;
 
 #[derive(Debug)]
 pub struct Overview {
@@ -64,7 +64,7 @@ impl Overview {
         let mut checkpoint = |name: &str| -> Result<PartitionOffsets, StorageError> {
             let file = path.join(name);
             let read = read_offsets(disk, &file)?;
-            if let crate::log::Checkpoint::Damaged(why) = &read {
+            if let klog_log::Checkpoint::Damaged(why) = &read {
                 unreadable.push((file, why.clone()));
             }
             Ok(read.or_default())
@@ -101,7 +101,7 @@ impl Overview {
             path: path.into(),
             properties: read_meta_properties(disk, path)?,
             stopped_cleanly: disk
-                .open(&path.join(CLEAN_SHUTDOWN), crate::os::OpenMode::Read)
+                .open(&path.join(CLEAN_SHUTDOWN), klog_os::OpenMode::Read)
                 .is_ok(),
             metadata,
             absent,
@@ -154,9 +154,9 @@ impl Overview {
 
 /// The reason why `leader-epoch-checkpoint` is unreadable.
 fn epochs_problem(disk: &dyn Disk, folder: &Path) -> Result<Option<String>, StorageError> {
-    match crate::log::read_epochs(disk, &folder.join(LEADER_EPOCH_CHECKPOINT))? {
-        crate::log::Checkpoint::Damaged(why) => Ok(Some(why)),
-        crate::log::Checkpoint::Read(_) | crate::log::Checkpoint::Missing => Ok(None),
+    match klog_log::read_epochs(disk, &folder.join(LEADER_EPOCH_CHECKPOINT))? {
+        klog_log::Checkpoint::Damaged(why) => Ok(Some(why)),
+        klog_log::Checkpoint::Read(_) | klog_log::Checkpoint::Missing => Ok(None),
     }
 }
 

@@ -1,19 +1,19 @@
 //! Summary of one partition.
 
-use crate::log::file_names::LEADER_EPOCH_CHECKPOINT;
+use klog_log::file_names::LEADER_EPOCH_CHECKPOINT;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use super::epochs_problem;
-use crate::base::{Offset, TopicId};
-use crate::forensics::file_kind::FileKind;
-use crate::forensics::partition_dir::PartitionDir;
-use crate::forensics::salvage_scan::ScanItem;
-use crate::forensics::segment_reader::{SegmentReader, Segments, StopAt};
-use crate::forensics::stats::Stats;
-use crate::forensics::txn_outcomes::TxnOutcomes;
-use crate::log::StorageError;
-use crate::os::Disk;
+use klog_base::{Offset, TopicId};
+use crate::file_kind::FileKind;
+use crate::partition_dir::PartitionDir;
+use crate::salvage_scan::ScanItem;
+use crate::segment_reader::{SegmentReader, Segments, StopAt};
+use crate::stats::Stats;
+use crate::txn_outcomes::TxnOutcomes;
+use klog_log::StorageError;
+use klog_os::Disk;
 
 /// Reported damage per partition.
 const DAMAGE_AT_MOST: usize = 8;

@@ -1,16 +1,16 @@
 //! Checkpoints of repaired logs.
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     CLEANER_CHECKPOINT, LOG_START_CHECKPOINT, META_PROPERTIES, RECOVERY_POINT_CHECKPOINT,
     REPLICATION_CHECKPOINT,
 };
 use std::path::Path;
 
 use super::RepairedPartition;
-use crate::base::{Offset, TopicPartition};
-use crate::forensics::verify::{DataDir, partition_from_path, read_text};
-use crate::log::{Checkpoint, PartitionOffsets, StorageError, read_offsets, write_offsets};
-use crate::os::Disk;
+use klog_base::{Offset, TopicPartition};
+use crate::verify::{DataDir, partition_from_path, read_text};
+use klog_log::{Checkpoint, PartitionOffsets, StorageError, read_offsets, write_offsets};
+use klog_os::Disk;
 
 /// Writes the checkpoints beside clean copies in `to`. The offsets come from `dir`, limited to the
 /// ends of the copies.
@@ -94,7 +94,7 @@ pub fn parse_valid_lines(disk: &dyn Disk, path: &Path) -> Result<PartitionOffset
         let mut words = line.split(' ');
         let (topic, partition) = (words.next()?, words.next()?);
         let offset = Offset::from_wire(words.next()?.parse().ok()?)?;
-        let name = crate::log::partition_of(&format!("{topic}-{partition}"))?;
+        let name = klog_log::partition_of(&format!("{topic}-{partition}"))?;
         words.next().is_none().then_some((name, offset))
     };
     Ok(text.lines().skip(2).filter_map(entry).collect())

@@ -6,9 +6,9 @@ use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::Millis;
-use crate::log::StorageError;
-use crate::os::{
+use klog_base::Millis;
+use klog_log::StorageError;
+use klog_os::{
     Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Os, Space,
 };
 

@@ -4,8 +4,8 @@
 use std::io::{self, IoSlice};
 use std::path::Path;
 
-use crate::log::StorageError;
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_log::StorageError;
+use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Bytes per read.
 const PIECE: usize = 256 << 10;

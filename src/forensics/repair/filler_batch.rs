@@ -2,8 +2,8 @@
 //! that compaction has emptied. Without it the log would have a gap, and recovery after a crash
 //! would cut the log there.
 
-use crate::record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
-use crate::record::{Attributes, BatchHeader, HEADER_LEN};
+use klog_record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
+use klog_record::{Attributes, BatchHeader, HEADER_LEN};
 
 /// Returns a batch for offsets `first` to `last`, which must lie in one segment.
 pub fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
@@ -30,7 +30,7 @@ pub fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::{Batch, records};
+    use klog_record::{Batch, records};
 
     #[test]
     fn filler_batch_is_valid_and_has_no_records() {

@@ -3,11 +3,11 @@
 
 use std::io;
 
-use crate::forensics::salvage_scan::{Gap, ScannedBatch};
-use crate::log::FileBatch;
-use crate::os::DiskFile;
-use crate::record::layout::{LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
-use crate::record::{BatchHeader, Checksum, HEADER_LEN};
+use crate::salvage_scan::{Gap, ScannedBatch};
+use klog_log::FileBatch;
+use klog_os::DiskFile;
+use klog_record::layout::{LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
+use klog_record::{BatchHeader, Checksum, HEADER_LEN};
 
 /// Bytes per read.
 const PIECE: usize = 256 << 10;

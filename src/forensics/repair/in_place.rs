@@ -5,7 +5,7 @@
 //! moves into the new one. A crash leaves either the old or the new state, and at most one extra
 //! folder, which the next run moves or removes.
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     CLEAN_SHUTDOWN, CLEANER_CHECKPOINT, LOCK, LOG_START_CHECKPOINT, PARTITION_METADATA,
     RECOVERY_POINT_CHECKPOINT, REPLICATION_CHECKPOINT,
 };
@@ -14,13 +14,13 @@ use std::path::{Path, PathBuf};
 use super::deferred_sync::{PendingSync, with_deferred_sync};
 use super::partition_copy::{PartitionSource, copy_partition};
 use super::{Options, RepairError, RepairedPartition, checkpoints, refuse_held};
-use crate::base::{Millis, TopicPartition};
-use crate::forensics::finding::{Finding, FindingKind};
-use crate::forensics::log_path::LogPath;
-use crate::forensics::paths::with_name;
-use crate::forensics::verify::{self, DataDir, partition_from_path};
-use crate::log::{Checkpoint, StorageError, read_offsets, write_offsets};
-use crate::os::{Disk, Os};
+use klog_base::{Millis, TopicPartition};
+use crate::finding::{Finding, FindingKind};
+use crate::log_path::LogPath;
+use crate::paths::with_name;
+use crate::verify::{self, DataDir, partition_from_path};
+use klog_log::{Checkpoint, StorageError, read_offsets, write_offsets};
+use klog_os::{Disk, Os};
 
 /// The new folder is named `orders-0.repair-<time>-stray`; brokers ignore names that end in
 /// `-stray`.
@@ -60,16 +60,16 @@ pub fn repair_in_place(
     Ok(done)
 }
 
-fn lock(disk: &dyn Disk, dir: &DataDir) -> Result<crate::os::FolderLock, RepairError> {
+fn lock(disk: &dyn Disk, dir: &DataDir) -> Result<klog_os::FolderLock, RepairError> {
     let path = dir.folder.join(LOCK);
     disk.lock(&path).map_err(|error| match error {
-        crate::os::LockError::Held(pid) => {
+        klog_os::LockError::Held(pid) => {
             RepairError::InUse { folder: dir.folder.clone(), pid: pid.unwrap_or(0) }
         }
-        crate::os::LockError::HeldHere(_) => {
+        klog_os::LockError::HeldHere(_) => {
             RepairError::InUse { folder: dir.folder.clone(), pid: std::process::id().cast_signed() }
         }
-        crate::os::LockError::Failed(source) => StorageError::at("lock", path)(source).into(),
+        klog_os::LockError::Failed(source) => StorageError::at("lock", path)(source).into(),
     })
 }
 
@@ -250,10 +250,10 @@ fn repair_data_dir_files(
     Ok(())
 }
 
-fn log_ends(done: &[RepairedPartition]) -> crate::log::PartitionOffsets {
+fn log_ends(done: &[RepairedPartition]) -> klog_log::PartitionOffsets {
     let named = done.iter().filter_map(|repaired| {
         let name = partition_from_path(&repaired.folder)?;
-        let end = crate::base::Offset::new(repaired.end.max(0));
+        let end = klog_base::Offset::new(repaired.end.max(0));
         (name.topic.as_str() != "__cluster_metadata").then_some((name, end))
     });
     named.collect()

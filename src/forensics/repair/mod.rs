@@ -1,7 +1,7 @@
 //! Repairs damaged logs, either into a clean copy or in place.
 //!
 //! A repair keeps every valid batch with its offset, including batches after damage. It reports
-//! lost offsets and fills them with batches without records. [`Log`](crate::log::Log) rebuilds the
+//! lost offsets and fills them with batches without records. [`Log`](klog_log::Log) rebuilds the
 //! indexes and snapshots, so the broker can open the result. Damaged originals are kept, and a
 //! crash during a repair in place leaves the old or the new state.
 
@@ -16,7 +16,7 @@ mod segment_copy;
 mod swapped_segments;
 mod topic_id;
 
-use crate::log::file_names::LOCK;
+use klog_log::file_names::LOCK;
 use std::path::{Path, PathBuf};
 
 pub use in_place::repair_in_place;
@@ -24,8 +24,8 @@ pub use in_place::repair_in_place;
 use super::finding::Finding;
 use super::log_path::LogPath;
 use super::verify::{DataDir, partition_from_path};
-use crate::log::{OpenError, ReadError, StorageError};
-use crate::os::Os;
+use klog_log::{OpenError, ReadError, StorageError};
+use klog_os::Os;
 use deferred_sync::{PendingSync, with_deferred_sync};
 use partition_copy::{PartitionSource, copy_partition};
 

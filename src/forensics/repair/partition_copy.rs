@@ -1,7 +1,7 @@
 //! Writes a clean copy of a partition: first the segments, then all other files by opening the copy
 //! as a broker does.
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, PARTITION_METADATA, PRODUCER_SNAPSHOT_SUFFIX,
     QUORUM_STATE, SWAP_SUFFIX,
 };
@@ -13,17 +13,17 @@ use super::file_copy::{copy, copy_modified_time, link_or_copy};
 use super::segment_copy::{self, CopiedSegment};
 use super::swapped_segments::match_segments_to_names;
 use super::{Change, LostOffsets, Options, RepairError, RepairedPartition, topic_id};
-use crate::base::{PartitionIndex, TopicName, TopicPartition};
-use crate::config::TopicConfig;
-use crate::forensics::file_kind::FileKind;
-use crate::forensics::finding::{Finding, FindingKind};
-use crate::forensics::offset_order::SegmentBounds;
-use crate::forensics::verify::{self, DataDir, partition_from_path, read_text};
-use crate::log::{
+use klog_base::{PartitionIndex, TopicName, TopicPartition};
+use klog_config::TopicConfig;
+use crate::file_kind::FileKind;
+use crate::finding::{Finding, FindingKind};
+use crate::offset_order::SegmentBounds;
+use crate::verify::{self, DataDir, partition_from_path, read_text};
+use klog_log::{
     FileCache, LeaderEpochs, Log, RecoveryStart, StorageError, file_name, path_in,
     read_producer_snapshot,
 };
-use crate::os::{Disk, OpenMode, Os};
+use klog_os::{Disk, OpenMode, Os};
 
 pub struct PartitionSource<'a> {
     pub os: &'a Os,

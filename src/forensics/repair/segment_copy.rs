@@ -7,13 +7,13 @@ use std::sync::Arc;
 use super::filler_batch::filler_batch;
 use super::header_recovery::recover_batch;
 use super::{Change, LostOffsets};
-use crate::base::Offset;
-use crate::forensics::offset_order::{OrderedScan, Placement, SegmentBounds};
-use crate::forensics::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
-use crate::log::{LeaderEpochs, StorageError};
-use crate::os::DiskFile;
-use crate::record::BatchHeader;
-use crate::record::layout::{CRC_AT, LEADER_EPOCH_AT};
+use klog_base::Offset;
+use crate::offset_order::{OrderedScan, Placement, SegmentBounds};
+use crate::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
+use klog_log::{LeaderEpochs, StorageError};
+use klog_os::DiskFile;
+use klog_record::BatchHeader;
+use klog_record::layout::{CRC_AT, LEADER_EPOCH_AT};
 
 /// Bytes per read.
 const PIECE: usize = 256 << 10;

@@ -1,11 +1,11 @@
 //! Segment files whose names were swapped.
 
-use crate::log::file_names::LOG_SUFFIX;
+use klog_log::file_names::LOG_SUFFIX;
 use std::path::{Path, PathBuf};
 
 use super::Change;
-use crate::log::{ChecksumScan, ScanError, StorageError, file_name};
-use crate::os::{Disk, OpenMode};
+use klog_log::{ChecksumScan, ScanError, StorageError, file_name};
+use klog_os::{Disk, OpenMode};
 
 /// Assigns each file the base offset of its first batch, if files were swapped. Returns the
 /// changes.

@@ -1,13 +1,13 @@
 //! Finds the topic id of a partition.
 
-use crate::log::file_names::PARTITION_METADATA;
+use klog_log::file_names::PARTITION_METADATA;
 use std::path::Path;
 
-use crate::base::TopicId;
-use crate::forensics::cluster_metadata::{METADATA_FOLDER, Metadata};
-use crate::forensics::verify::{partition_from_path, read_text};
-use crate::log::{StorageError, topic_id_in};
-use crate::os::Disk;
+use klog_base::TopicId;
+use crate::cluster_metadata::{METADATA_FOLDER, Metadata};
+use crate::verify::{partition_from_path, read_text};
+use klog_log::{StorageError, topic_id_in};
+use klog_os::Disk;
 
 /// Returns the content of `partition.metadata`: from the file itself if it is readable, else from
 /// the metadata log.

@@ -1,8 +1,8 @@
 //! Checks the decompressed records of a batch.
 
-use crate::forensics::batch_content::{BatchContent, UnreadableRecords};
-use crate::forensics::finding::FindingKind;
-use crate::forensics::salvage_scan::ScannedBatch;
+use crate::batch_content::{BatchContent, UnreadableRecords};
+use crate::finding::FindingKind;
+use crate::salvage_scan::ScannedBatch;
 
 /// Returns the finding for a batch with a correct checksum.
 pub fn check(

@@ -1,6 +1,6 @@
 //! Checks the files of a data directory itself, and its checkpoints against the partitions.
 
-use crate::log::file_names::{
+use klog_log::file_names::{
     BOOTSTRAP_CHECKPOINT, CLEAN_SHUTDOWN, CLEANER_CHECKPOINT, LOG_START_CHECKPOINT,
     META_PROPERTIES, RECOVERY_POINT_CHECKPOINT, REPLICATION_CHECKPOINT,
 };
@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use super::partition_files::PartitionFiles;
 use super::segment_report::SegmentReport;
 use super::{metadata_snapshot, text_files};
-use crate::base::{TopicPartition, quoted};
-use crate::forensics::cluster_metadata::{METADATA_FOLDER, Metadata};
-use crate::forensics::finding::{Finding, FindingKind, Findings, restore_command};
-use crate::forensics::paths::{parent, partition_from_name};
-use crate::log::{LeaderEpochs, MetaProperties, PartitionOffsets, StorageError};
-use crate::os::{Disk, Entry, OpenMode};
+use klog_base::{TopicPartition, quoted};
+use crate::cluster_metadata::{METADATA_FOLDER, Metadata};
+use crate::finding::{Finding, FindingKind, Findings, restore_command};
+use crate::paths::{parent, partition_from_name};
+use klog_log::{LeaderEpochs, MetaProperties, PartitionOffsets, StorageError};
+use klog_os::{Disk, Entry, OpenMode};
 
 /// Folders without a partition that do not stop Kafka from starting.
 const ALLOWED_FOLDERS: [&str; 2] = ["lost+found", "remote-log-index-cache"];
@@ -208,7 +208,7 @@ impl DataDir {
         };
         let was_here =
             |it: &TopicPartition| self.clean || noted(&self.points, it) || noted(&self.starts, it);
-        let directory = own.directory_id.unwrap_or(crate::base::TopicId::ZERO);
+        let directory = own.directory_id.unwrap_or(klog_base::TopicId::ZERO);
         let assigned = metadata.assigned(own.node_id.get(), directory);
         assigned.filter(|it| !here.contains(it) && was_here(it)).collect()
     }

@@ -1,13 +1,13 @@
 //! Checks the leader epochs of a partition's batches against `leader-epoch-checkpoint`.
 
-use crate::log::file_names::LEADER_EPOCH_CHECKPOINT;
+use klog_log::file_names::LEADER_EPOCH_CHECKPOINT;
 use std::path::Path;
 
 use super::segment_report::{EpochMismatch, SegmentReport};
-use crate::base::Offset;
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::log::LeaderEpochs;
-use crate::os::{Disk, OpenMode};
+use klog_base::Offset;
+use crate::finding::{FindingKind, Findings};
+use klog_log::LeaderEpochs;
+use klog_os::{Disk, OpenMode};
 
 const NOT_NOTED: &str = "this file must list the leader epochs of the batches";
 

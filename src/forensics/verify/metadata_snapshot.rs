@@ -4,12 +4,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::salvage_scan::{SalvageScan, ScanItem, ScannedBatch};
-use crate::log::StorageError;
-use crate::os::{Disk, DiskFile, FileSlice, OpenMode};
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, records};
+use crate::finding::{FindingKind, Findings};
+use crate::salvage_scan::{SalvageScan, ScanItem, ScannedBatch};
+use klog_log::StorageError;
+use klog_os::{Disk, DiskFile, FileSlice, OpenMode};
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, records};
 
 /// Upper bound for the size of a footer batch.
 const FOOTER_BYTES: usize = 4096;

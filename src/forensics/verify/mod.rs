@@ -21,7 +21,7 @@ mod text_files;
 mod time_index;
 mod txn_index;
 
-use crate::log::file_names::LOCK;
+use klog_log::file_names::LOCK;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
@@ -34,9 +34,9 @@ use super::file_kind::FileKind;
 use super::finding::{Finding, Findings};
 use super::log_path::LogPath;
 use super::paths::{parent, partition_from_name, with_name};
-use crate::base::{TopicPartition, in_parallel, repair_command};
-use crate::log::StorageError;
-use crate::os::{Disk, Os};
+use klog_base::{TopicPartition, in_parallel, repair_command};
+use klog_log::StorageError;
+use klog_os::{Disk, Os};
 use partition::PartitionCheck;
 
 #[derive(Clone, Copy)]
@@ -76,7 +76,7 @@ pub fn verify(os: &Os, path: &Path, options: Options<'_>) -> Result<Vec<Finding>
 pub fn bytes_to_verify(os: &Os, path: &Path) -> Result<u64, StorageError> {
     let disk = &*os.disk;
     let size = |path: PathBuf| {
-        let file = disk.open(&path, crate::os::OpenMode::Read);
+        let file = disk.open(&path, klog_os::OpenMode::Read);
         file.and_then(|file| file.len()).unwrap_or(0)
     };
     Ok(match LogPath::at(disk, path)? {

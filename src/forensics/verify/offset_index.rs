@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 use std::io;
 use std::path::Path;
 
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::index_entries::{IndexEntries, check_length};
-use crate::forensics::salvage_scan::ScannedBatch;
-use crate::log::{IndexEntry as _, OffsetEntry};
-use crate::os::DiskFile;
+use crate::finding::{FindingKind, Findings};
+use crate::index_entries::{IndexEntries, check_length};
+use crate::salvage_scan::ScannedBatch;
+use klog_log::{IndexEntry as _, OffsetEntry};
+use klog_os::DiskFile;
 
 /// A check in progress.
 pub struct OffsetIndexCheck<'a> {

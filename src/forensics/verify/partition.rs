@@ -1,6 +1,6 @@
 //! Checks a partition: first its segments in parallel, then everything that concerns several files.
 
-use crate::log::file_names::{LOG_SUFFIX, QUORUM_STATE, TXN_INDEX_SUFFIX};
+use klog_log::file_names::{LOG_SUFFIX, QUORUM_STATE, TXN_INDEX_SUFFIX};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -11,12 +11,12 @@ use super::producer_snapshots::{LogState, ProducerCheck};
 use super::segment::{SegmentJob, check_segment};
 use super::segment_report::SegmentReport;
 use super::{Options, leader_epochs, text_files};
-use crate::base::{TopicPartition, in_parallel, threads_each};
-use crate::forensics::cluster_metadata::METADATA_FOLDER;
-use crate::forensics::finding::{Finding, FindingKind, Findings, restore_command};
-use crate::forensics::offset_order::SegmentBounds;
-use crate::log::{LeaderEpochs, StorageError, path_in};
-use crate::os::Disk;
+use klog_base::{TopicPartition, in_parallel, threads_each};
+use crate::cluster_metadata::METADATA_FOLDER;
+use crate::finding::{Finding, FindingKind, Findings, restore_command};
+use crate::offset_order::SegmentBounds;
+use klog_log::{LeaderEpochs, StorageError, path_in};
+use klog_os::Disk;
 
 /// Topics that are always compacted.
 const COMPACTED: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];

@@ -1,12 +1,12 @@
 //! The files in a partition's folder.
 
-use crate::log::file_names::{CLEANED_SUFFIX, LOG_SUFFIX, SWAP_SUFFIX};
+use klog_log::file_names::{CLEANED_SUFFIX, LOG_SUFFIX, SWAP_SUFFIX};
 use std::path::{Path, PathBuf};
 
-use crate::forensics::file_kind::FileKind;
-use crate::forensics::offset_order::SegmentBounds;
-use crate::log::{BUCKET_MARK, StorageError, path_in};
-use crate::os::Disk;
+use crate::file_kind::FileKind;
+use crate::offset_order::SegmentBounds;
+use klog_log::{BUCKET_MARK, StorageError, path_in};
+use klog_os::Disk;
 
 #[derive(Clone, Debug, Default)]
 pub struct PartitionFiles {

@@ -1,7 +1,7 @@
 //! Replays the batches of a log and checks producer snapshots and transaction indexes against the
 //! result.
 
-use crate::log::file_names::{PRODUCER_SNAPSHOT_SUFFIX, TXN_INDEX_SUFFIX};
+use klog_log::file_names::{PRODUCER_SNAPSHOT_SUFFIX, TXN_INDEX_SUFFIX};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use super::segment_report::SegmentReport;
 use super::txn_index::check_index;
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::offset_order::SegmentBounds;
-use crate::forensics::ordered_batches::{for_each_ordered_batch, note};
-use crate::log::{
+use crate::finding::{FindingKind, Findings};
+use crate::offset_order::SegmentBounds;
+use crate::ordered_batches::{for_each_ordered_batch, note};
+use klog_log::{
     ProducerStateEntry, ProducerStates, StorageError, path_in, read_producer_snapshot,
 };
-use crate::os::{Disk, DiskFile, OpenMode};
+use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Facts that decide which differences are errors.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! Checks the batches of a segment, and its offset index and time index, in one pass.
 
-use crate::log::file_names::{INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX};
+use klog_log::file_names::{INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use super::batch_records;
 use super::offset_index::OffsetIndexCheck;
 use super::segment_report::{EpochMismatch, KEPT_AT_MOST, OffsetGap, SegmentReport};
 use super::time_index::TimeIndexCheck;
-use crate::base::Offset;
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::offset_order::{OrderedScan, Placement, SegmentBounds};
-use crate::forensics::read_ahead::ReadAheadOptions;
-use crate::forensics::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
-use crate::log::{LeaderEpochs, StorageError, path_in};
-use crate::os::{Disk, DiskFile, OpenMode};
-use crate::record::{BatchError, BatchHeader};
+use klog_base::Offset;
+use crate::finding::{FindingKind, Findings};
+use crate::offset_order::{OrderedScan, Placement, SegmentBounds};
+use crate::read_ahead::ReadAheadOptions;
+use crate::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
+use klog_log::{LeaderEpochs, StorageError, path_in};
+use klog_os::{Disk, DiskFile, OpenMode};
+use klog_record::{BatchError, BatchHeader};
 
 /// The segment to check.
 #[derive(Clone, Copy)]

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::forensics::finding::Findings;
+use crate::finding::Findings;
 
 /// Offsets that no batch contains, although nothing is damaged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

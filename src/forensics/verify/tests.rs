@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::{Options, verify};
-use crate::forensics::FindingKind;
-use crate::os::Os;
-use crate::record::layout::{ATTRIBUTES_AT, CRC_AT, RECORD_COUNT_AT};
-use crate::record::{BatchBuilder, BatchOptions, Codec, codec};
+use crate::FindingKind;
+use klog_os::Os;
+use klog_record::layout::{ATTRIBUTES_AT, CRC_AT, RECORD_COUNT_AT};
+use klog_record::{BatchBuilder, BatchOptions, Codec, codec};
 
 fn batch(codec: Codec) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions { codec, ..BatchOptions::default() });

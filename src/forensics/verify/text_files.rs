@@ -1,14 +1,14 @@
 //! Reads the small text files of a data directory, and reports unreadable ones.
 
-use crate::log::file_names::{LEADER_EPOCH_CHECKPOINT, META_PROPERTIES, PARTITION_METADATA};
+use klog_log::file_names::{LEADER_EPOCH_CHECKPOINT, META_PROPERTIES, PARTITION_METADATA};
 use std::path::Path;
 
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::log::{
+use crate::finding::{FindingKind, Findings};
+use klog_log::{
     Checkpoint, LeaderEpochs, MetaProperties, MetaPropertiesFile, PartitionOffsets, StorageError,
     read_meta_properties, read_offsets, topic_id_in,
 };
-use crate::os::{Disk, OpenMode};
+use klog_os::{Disk, OpenMode};
 
 /// Larger files are damaged.
 const AT_MOST: u64 = 16 << 20;

@@ -3,12 +3,12 @@
 use std::io;
 use std::path::Path;
 
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::index_entries::{IndexEntries, check_length};
-use crate::forensics::salvage_scan::ScannedBatch;
-use crate::log::{IndexEntry as _, TimeEntry};
-use crate::os::DiskFile;
-use crate::record::BatchHeader;
+use crate::finding::{FindingKind, Findings};
+use crate::index_entries::{IndexEntries, check_length};
+use crate::salvage_scan::ScannedBatch;
+use klog_log::{IndexEntry as _, TimeEntry};
+use klog_os::DiskFile;
+use klog_record::BatchHeader;
 
 /// A check in progress.
 pub struct TimeIndexCheck<'a> {

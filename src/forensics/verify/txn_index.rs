@@ -5,11 +5,11 @@ use std::io;
 use std::path::Path;
 
 use super::producer_snapshots::LogState;
-use crate::forensics::finding::{FindingKind, Findings};
-use crate::forensics::index_entries::{IndexEntries, check_length};
-use crate::forensics::offset_order::SegmentBounds;
-use crate::log::{IndexEntry as _, TxnIndexEntry};
-use crate::os::DiskFile;
+use crate::finding::{FindingKind, Findings};
+use crate::index_entries::{IndexEntries, check_length};
+use crate::offset_order::SegmentBounds;
+use klog_log::{IndexEntry as _, TxnIndexEntry};
+use klog_os::DiskFile;
 
 /// `expected` contains the entries according to the markers; the flag is true if the transaction has
 /// records in this segment. The log begins at offset `first`. The index of an active segment may

@@ -3,8 +3,8 @@
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState};
-use crate::base::ErrorCode;
-use crate::group::Now;
+use klog_base::ErrorCode;
+use crate::Now;
 
 impl ClassicGroup {
     /// Handles a Heartbeat.

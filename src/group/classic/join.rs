@@ -6,8 +6,8 @@ use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState, ClassicMember, JoinPhase, SyncGroupReply};
-use crate::base::ErrorCode;
-use crate::group::{Effect, Now, Ticket};
+use klog_base::ErrorCode;
+use crate::{Effect, Now, Ticket};
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct JoinGroup {
@@ -302,7 +302,7 @@ impl ClassicGroup {
     }
 
     /// Starts a rebalance, unless one is waiting for members already.
-    pub(in crate::group) fn prepare_rebalance(&mut self, now: Now, out: &mut Vec<Effect>) {
+    pub(crate) fn prepare_rebalance(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.state == ClassicGroupState::PreparingRebalance {
             return;
         }

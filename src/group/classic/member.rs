@@ -1,7 +1,7 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::group::{Now, Ticket};
+use crate::{Now, Ticket};
 
 /// A member of a classic group.
 #[derive(Clone, PartialEq, Debug)]

@@ -20,7 +20,7 @@ use bytestring::ByteString;
 use super::offsets::Committer;
 use super::records::{ClassicGroupRecord, StoredMember};
 use super::{ClassicGroupSettings, Effect, Now};
-use crate::base::{Cursor, ErrorCode};
+use klog_base::{Cursor, ErrorCode};
 
 pub use join::{JoinGroup, JoinGroupReply, JoinedMember};
 pub use leave::LeavingMember;

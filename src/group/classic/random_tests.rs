@@ -5,7 +5,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::tests::{Run, SESSION_MS, at, committer, settings};
 use super::*;
-use crate::group::Ticket;
+use crate::Ticket;
 
 /// Members join, leave, expire and repeat requests in random order. In each generation, a member
 /// has one assignment, which the leader made; only members of the current generation commit; a

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState};
-use crate::base::ErrorCode;
-use crate::group::{Effect, Now, Ticket};
+use klog_base::ErrorCode;
+use crate::{Effect, Now, Ticket};
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct SyncGroup {

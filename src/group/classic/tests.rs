@@ -1,5 +1,5 @@
 use super::*;
-use crate::group::Ticket;
+use crate::Ticket;
 
 pub const SESSION_MS: i32 = 10_000;
 

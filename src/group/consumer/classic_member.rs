@@ -8,10 +8,10 @@ use bytestring::ByteString;
 use super::member::{ClassicMemberInfo, ConsumerMemberMetadata, MemberState};
 use super::topic_ids::{by_id, by_name};
 use super::{ConsumerGroup, ConsumerGroupRecord, ConsumerMember, Topics};
-use crate::base::ErrorCode;
-use crate::group::assignor::PartitionsById;
-use crate::group::protocol::{Assignment, CONSUMER, Subscription};
-use crate::group::{
+use klog_base::ErrorCode;
+use crate::assignor::PartitionsById;
+use klog_assignment::protocol::{Assignment, CONSUMER, Subscription};
+use crate::{
     ClassicGroupSettings, JoinGroup, JoinGroupReply, LeavingMember, Now, SyncGroup, SyncGroupReply,
 };
 

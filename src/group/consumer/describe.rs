@@ -4,7 +4,7 @@ use bytestring::ByteString;
 
 use super::member::MemberState;
 use super::{ConsumerGroup, ConsumerMember};
-use crate::group::assignor::PartitionsById;
+use crate::assignor::PartitionsById;
 
 /// The state of a consumer group, by Kafka's names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -9,11 +9,11 @@ use super::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings, MigrationPolicy,
     Topics,
 };
-use crate::base::ErrorCode;
-use crate::group::classic::{ClassicGroup, ClassicMember};
-use crate::group::protocol::{Assignment, CONSUMER, PartitionsByName, Subscription};
-use crate::group::records::ClassicGroupRecord;
-use crate::group::{ClassicGroupSettings, Now, StoredMember};
+use klog_base::ErrorCode;
+use crate::classic::{ClassicGroup, ClassicMember};
+use klog_assignment::protocol::{Assignment, CONSUMER, PartitionsByName, Subscription};
+use crate::records::ClassicGroupRecord;
+use crate::{ClassicGroupSettings, Now, StoredMember};
 
 impl ConsumerGroup {
     /// Converts a classic group when the first member of the consumer protocol joins. The other

@@ -26,7 +26,7 @@ use bytestring::ByteString;
 
 use super::Now;
 use super::assignor::{Assignor, PartitionsById};
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 pub use describe::{ConsumerGroupDescription, ConsumerGroupState, ConsumerMemberDescription};
 pub use heartbeat::{Heartbeat, HeartbeatReply, is_blank};

@@ -5,8 +5,8 @@ use rand::{RngExt, SeedableRng};
 
 use super::tests::{Run, at, classic_join, join};
 use super::*;
-use crate::group::protocol::Assignment;
-use crate::group::{ClassicGroupSettings, JoinGroup, LeavingMember, SyncGroup};
+use klog_assignment::protocol::Assignment;
+use crate::{ClassicGroupSettings, JoinGroup, LeavingMember, SyncGroup};
 
 /// The state that a client believes to have.
 #[derive(Clone, Debug, Default)]

@@ -9,10 +9,10 @@ use bytestring::ByteString;
 use super::member::{
     ClassicMemberInfo, ConsumerMemberMetadata, CurrentAssignment, MemberState, PartitionEpochs,
 };
-use crate::base::{Cursor, TopicId};
-use crate::group::assignor::PartitionsById;
-use crate::group::records::RecordError;
-use crate::wire::{EncodeError, Encoder, Fields, Schema, StoredRecord, Uuid, message};
+use klog_base::{Cursor, TopicId};
+use crate::assignor::PartitionsById;
+use crate::records::RecordError;
+use klog_wire::{EncodeError, Encoder, Fields, Schema, StoredRecord, Uuid, message};
 
 message! {
     ConsumerGroupMetadataKey {
@@ -171,7 +171,7 @@ pub enum ConsumerGroupRecord {
 
 impl ConsumerGroupRecord {
     /// Reads a record. `None` if no consumer group has records of this `kind`.
-    pub(in crate::group) fn decode(
+    pub(crate) fn decode(
         kind: i16,
         key: Bytes,
         value: Option<Bytes>,
@@ -222,7 +222,7 @@ impl ConsumerGroupRecord {
     }
 
     /// Returns key and value.
-    pub(in crate::group) fn encode(
+    pub(crate) fn encode(
         &self,
         group: &ByteString,
     ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
@@ -295,7 +295,7 @@ impl ConsumerGroupRecord {
 }
 
 /// Every value has version 0, with tagged fields.
-pub(in crate::group) fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> {
+pub(crate) fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> {
     let mut input = Cursor::new(value);
     match input.i16()? {
         0 => Ok(T::decode_body(0, true, input.rest().clone())?),
@@ -303,7 +303,7 @@ pub(in crate::group) fn body<T: Fields>(value: Bytes) -> Result<T, RecordError> 
     }
 }
 
-pub(in crate::group) fn both(
+pub(crate) fn both(
     kind: i16,
     key: &impl Fields,
     value: Option<impl Fields>,

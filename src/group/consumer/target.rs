@@ -7,10 +7,10 @@ use bytestring::ByteString;
 use super::member::ConsumerMemberMetadata;
 use super::records::ResolvedPattern;
 use super::{ConsumerGroup, ConsumerGroupRecord, Topics};
-use crate::base::TopicId;
-use crate::group::Now;
-use crate::group::assignor::{Assignor, AssignorMember, PartitionsById};
-use crate::group::pattern;
+use klog_base::TopicId;
+use crate::Now;
+use crate::assignor::{Assignor, AssignorMember, PartitionsById};
+use crate::pattern;
 
 /// The minimum time between two searches of all topics for a regular expression.
 const MATCH_AGAIN_MS: i64 = 1_000;

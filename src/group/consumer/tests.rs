@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::group::protocol::{self, Assignment, PartitionsByName};
-use crate::group::{ClassicGroupSettings, Committer, CoordinatorRecord, JoinGroup, SyncGroup};
+use klog_assignment::protocol::{self, Assignment, PartitionsByName};
+use crate::{ClassicGroupSettings, Committer, CoordinatorRecord, JoinGroup, SyncGroup};
 
 pub fn at(ms: i64) -> Now {
     Now { steady_ms: ms, wall_ms: 1_000_000 + ms }
@@ -482,7 +482,7 @@ fn mixed_group_becomes_classic_after_its_last_consumer_member() {
     assert!(run.group.is_to_downgrade(&bounds));
     let classic = run.group.downgrade(bounds, &run.cluster, at(0));
     assert_eq!(classic.generation(), run.group.epoch());
-    assert_eq!(classic.state(), crate::group::ClassicGroupState::PreparingRebalance);
+    assert_eq!(classic.state(), crate::ClassicGroupState::PreparingRebalance);
     let mut records = Vec::new();
     let config = ConsumerGroupSettings::default();
     let up = ConsumerGroup::upgrade(&classic, config.clone(), &run.cluster, at(0), &mut records);

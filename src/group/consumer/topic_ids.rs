@@ -1,8 +1,8 @@
 //! Translation between topic names, which the classic protocol uses, and topic ids.
 
 use super::Topics;
-use crate::group::assignor::PartitionsById;
-use crate::group::protocol::PartitionsByName;
+use crate::assignor::PartitionsById;
+use klog_assignment::protocol::PartitionsByName;
 
 /// Leaves out topics that do not exist.
 pub fn by_id(named: &PartitionsByName, topics: &dyn Topics) -> PartitionsById {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use bytestring::ByteString;
 
-use crate::base::TopicId;
-use crate::group::PartitionsById;
+use klog_base::TopicId;
+use crate::PartitionsById;
 
 /// A topic with the members that want it.
 pub struct Subscribed {

@@ -9,7 +9,7 @@ use bytestring::ByteString;
 
 use super::records::{ShareGroupStatePartitionMetadataValue, TopicInfo, TopicPartitionsInfo};
 use super::{ShareGroup, ShareGroupRecord};
-use crate::base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StatePartition {

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::base::Cursor;
-use crate::group::{PartitionsById, RecordError};
-use crate::wire::{EncodeError, Fields, StoredRecord, Uuid, message};
+use klog_base::Cursor;
+use crate::{PartitionsById, RecordError};
+use klog_wire::{EncodeError, Fields, StoredRecord, Uuid, message};
 
 message! {
     ShareGroupMemberMetadataKey {
@@ -104,7 +104,7 @@ pub enum ShareGroupRecord {
 
 impl ShareGroupRecord {
     /// Returns the group and its record; `None` for a kind of other groups.
-    pub(in crate::group) fn decode(
+    pub(crate) fn decode(
         kind: i16,
         key: &Bytes,
         value: Option<&Bytes>,
@@ -131,7 +131,7 @@ impl ShareGroupRecord {
         Ok(Some((ByteString::from(&*group), record)))
     }
 
-    pub(in crate::group) fn encode(
+    pub(crate) fn encode(
         &self,
         group: &ByteString,
     ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
@@ -219,7 +219,7 @@ fn encode(value: Option<&impl Fields>) -> Result<Option<Bytes>, EncodeError> {
 }
 
 /// The schemas of all kinds, for tools that show records.
-pub(in crate::group) fn stored() -> [StoredRecord; 6] {
+pub(crate) fn stored() -> [StoredRecord; 6] {
     fn of<Key: Fields, Value: Fields>(kind: i16) -> StoredRecord {
         StoredRecord { kind, key: Key::SCHEMA, value: Value::SCHEMA, newest: 0, flexible_from: 0 }
     }

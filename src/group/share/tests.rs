@@ -1,8 +1,8 @@
 //! Members join and leave, and topics grow.
 
 use super::*;
-use crate::base::{ErrorCode, TopicId};
-use crate::group::Topics;
+use klog_base::{ErrorCode, TopicId};
+use crate::Topics;
 
 const ID: TopicId = TopicId([1; 16]);
 const SETTINGS: ShareGroupSettings = ShareGroupSettings { session_timeout_ms: 100, max_size: 7 };

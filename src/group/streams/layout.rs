@@ -8,7 +8,7 @@ use bytestring::ByteString;
 use super::heartbeat::{Status, StatusCode};
 use super::member::Task;
 use super::topology::{InternalTopic, MAX_TASKS, Subtopology, Topology};
-use crate::group::Topics;
+use crate::Topics;
 
 /// The most topics that a status names.
 const NAMED: usize = 5;

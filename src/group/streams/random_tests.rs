@@ -3,7 +3,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::tests::{Run, join};
 use super::*;
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// A stream thread.
 #[derive(Debug)]

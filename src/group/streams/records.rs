@@ -18,9 +18,9 @@ use super::schemas::{
     StreamsGroupTopologyValue as TopologyValue, TARGET, TARGET_EPOCH, TOPOLOGY,
 };
 use super::topology::{CopartitionGroup, InternalTopic, Subtopology, Topology};
-use crate::group::consumer::{body, both};
-use crate::group::records::RecordError;
-use crate::wire::{EncodeError, Fields};
+use crate::consumer::{body, both};
+use crate::records::RecordError;
+use klog_wire::{EncodeError, Fields};
 
 /// The group's epoch, and the inputs of the assignment in that epoch.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -53,13 +53,13 @@ pub enum StreamsGroupRecord {
 
 impl StreamsGroupRecord {
     /// Whether Streams groups have records of this kind.
-    pub(in crate::group) fn has_kind(kind: i16) -> bool {
+    pub(crate) fn has_kind(kind: i16) -> bool {
         kind == GROUP || (MEMBER..=TOPOLOGY).contains(&kind)
     }
 
     /// Reads a record of a kind that [`StreamsGroupRecord::has_kind`] accepts, with its group's id.
     /// The keys of all kinds have one of two layouts.
-    pub(in crate::group) fn decode(
+    pub(crate) fn decode(
         kind: i16,
         key: Bytes,
         value: Option<Bytes>,
@@ -89,7 +89,7 @@ impl StreamsGroupRecord {
     }
 
     /// Returns key and value.
-    pub(in crate::group) fn encode(
+    pub(crate) fn encode(
         &self,
         group: &ByteString,
     ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
@@ -121,7 +121,7 @@ impl StreamsGroupRecord {
     }
 
     /// The tombstone with this record's key.
-    pub(in crate::group) fn to_tombstone(&self) -> StreamsGroupRecord {
+    pub(crate) fn to_tombstone(&self) -> StreamsGroupRecord {
         match self {
             Self::Group(_) => Self::Group(None),
             Self::Topology(_) => Self::Topology(None),

@@ -2,7 +2,7 @@
 
 use bytestring::ByteString;
 
-use crate::wire::{Fields, StoredRecord, message};
+use klog_wire::{Fields, StoredRecord, message};
 
 message! {
     StreamsGroupMetadataKey {

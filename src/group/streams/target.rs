@@ -8,7 +8,7 @@ use super::heartbeat::{Status, StatusCode};
 use super::member::{Task, Tasks};
 use super::records::GroupEpoch;
 use super::{Resolved, StreamsGroup, StreamsGroupRecord, StreamsSettings, next_epoch};
-use crate::group::{Now, Topics};
+use crate::{Now, Topics};
 
 impl StreamsGroup {
     /// Applies the topology to the topics again if they have changed.

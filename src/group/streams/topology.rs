@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
-use crate::base::{ErrorCode, TopicName, shortened};
-use crate::group::ConsumerGroupError;
+use klog_base::{ErrorCode, TopicName, shortened};
+use crate::ConsumerGroupError;
 
 /// The most tasks of a group, without standby tasks.
 pub const MAX_TASKS: i32 = 50_000;

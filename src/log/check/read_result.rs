@@ -1,7 +1,7 @@
 //! The result of a read that may need a check first.
 
 use super::SegmentCheck;
-use crate::log::error::{ReadError, StorageError};
+use crate::error::{ReadError, StorageError};
 
 /// The result of a read.
 #[derive(Debug)]
@@ -44,7 +44,7 @@ impl<T> Read<T> {
     }
 
     /// Turns the result of an interrupted read into a value or an error.
-    pub(in crate::log) fn from_result(result: Result<T, Interrupt>) -> Result<Read<T>, ReadError> {
+    pub(crate) fn from_result(result: Result<T, Interrupt>) -> Result<Read<T>, ReadError> {
         match result {
             Ok(data) => Ok(Read::Data(data)),
             Err(Interrupt::Check(check)) => Ok(Read::CheckFirst(check)),

@@ -10,15 +10,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{CheckKind, CheckOutcome, Interrupt, SegmentCheck};
-use crate::log::Log;
-use crate::log::error::{ReadError, StorageError};
-use crate::log::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
-use crate::log::index::Index;
-use crate::log::index::{TxnIndexEntry, are_sound};
-use crate::log::producer::ProducerStates;
-use crate::log::producer::snapshot;
-use crate::log::scan::HeaderScan;
-use crate::log::scan::{ChecksumScan, ScanError};
+use crate::Log;
+use crate::error::{ReadError, StorageError};
+use crate::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
+use crate::index::Index;
+use crate::index::{TxnIndexEntry, are_sound};
+use crate::producer::ProducerStates;
+use crate::producer::snapshot;
+use crate::scan::HeaderScan;
+use crate::scan::{ChecksumScan, ScanError};
 
 /// The content of a transaction index, to be compared with the batches of its segment.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub struct TxnIndexClaim {
 
 impl SegmentCheck {
     /// Searches for abort markers from an offset on, where the index has no entry.
-    pub(in crate::log) fn markers(&self, from: i64) -> Result<CheckOutcome, ReadError> {
+    pub(crate) fn markers(&self, from: i64) -> Result<CheckOutcome, ReadError> {
         let mut scan = HeaderScan::new(self.file.clone(), &self.path, self.from, self.size);
         while let Some(found) = scan.next()? {
             let is_marker = found.header.is_some_and(|it| it.is_control() && it.has_producer_id());
@@ -57,7 +57,7 @@ impl SegmentCheck {
     }
 
     /// Replays the segment and compares the result with the index.
-    pub(in crate::log) fn replay(&self, claim: &TxnIndexClaim) -> Result<CheckOutcome, ReadError> {
+    pub(crate) fn replay(&self, claim: &TxnIndexClaim) -> Result<CheckOutcome, ReadError> {
         let mut producers = (*claim.producers).clone();
         let mut entries = Vec::new();
         let mut scan = HeaderScan::new(self.file.clone(), &self.path, 0, self.size);
@@ -91,7 +91,7 @@ impl SegmentCheck {
 
 impl Log {
     /// Interrupts a read unless the transaction index of a segment is verified from an offset on.
-    pub(in crate::log) fn require_txn_index_check(
+    pub(crate) fn require_txn_index_check(
         &self,
         at: usize,
         from: i64,

@@ -1,4 +1,4 @@
-use crate::base::Protection;
+use klog_base::Protection;
 
 /// The byte ranges of a segment file that were on disk before this start and are not checked yet.
 ///

@@ -1,14 +1,14 @@
 //! `cleaner-offset-checkpoint`: how far each log of a directory is compacted.
 
-use crate::log::file_names::CLEANER_CHECKPOINT;
+use crate::file_names::CLEANER_CHECKPOINT;
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
-use crate::base::{Offset, TopicPartition};
-use crate::log::checkpoint_file::{self, Checkpoint, PartitionOffsets};
-use crate::log::error::StorageError;
-use crate::os::Disk;
+use klog_base::{Offset, TopicPartition};
+use crate::checkpoint_file::{self, Checkpoint, PartitionOffsets};
+use crate::error::StorageError;
+use klog_os::Disk;
 
 #[derive(Debug)]
 pub struct CleanerCheckpoint {
@@ -98,8 +98,8 @@ impl CleanerCheckpoint {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::{Millis, PartitionIndex, TopicName};
-    use crate::os::sim::{Faults, SimOs};
+    use klog_base::{Millis, PartitionIndex, TopicName};
+    use klog_os::sim::{Faults, SimOs};
 
     #[test]
     fn failed_truncation_of_the_checkpoint_is_repeated() {

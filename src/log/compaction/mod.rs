@@ -32,7 +32,7 @@ pub use write::CleanedSegment;
 
 use std::path::PathBuf;
 
-use crate::log::error::StorageError;
+use crate::error::StorageError;
 
 /// Why a log was not compacted.
 #[derive(Debug, thiserror::Error)]

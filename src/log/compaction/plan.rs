@@ -7,14 +7,14 @@ use std::sync::Arc;
 use super::offset_map::{OffsetMap, SLOT_BYTES};
 use super::txn_metadata::{AbortedTxns, CleanedTxnMetadata};
 use super::{CleanError, DirtyRange, Throttle};
-use crate::base::{Millis, Offset};
-use crate::log::Log;
-use crate::log::check::{Interrupt, Read};
-use crate::log::error::{ReadError, StorageError};
-use crate::log::scan::{FileBatch, HeaderScan};
-use crate::log::truncation_count::SeenTruncations;
-use crate::os::{Disk, DiskFile, FileSlice};
-use crate::record::{Batch, BatchHeader, MAX_DECOMPRESSED_BYTES, Record, records};
+use klog_base::{Millis, Offset};
+use crate::Log;
+use crate::check::{Interrupt, Read};
+use crate::error::{ReadError, StorageError};
+use crate::scan::{FileBatch, HeaderScan};
+use crate::truncation_count::SeenTruncations;
+use klog_os::{Disk, DiskFile, FileSlice};
+use klog_record::{Batch, BatchHeader, MAX_DECOMPRESSED_BYTES, Record, records};
 
 /// Limits for the table of keys.
 #[derive(Clone, Copy, Debug)]

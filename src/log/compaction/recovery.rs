@@ -3,14 +3,14 @@
 use std::path::Path;
 
 use super::write::SUFFIXES;
-use crate::base::Offset;
-use crate::log::error::{OpenError, ReadError, StorageError};
-use crate::log::file_names::{
+use klog_base::Offset;
+use crate::error::{OpenError, ReadError, StorageError};
+use crate::file_names::{
     CLEANED_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, SWAP_SUFFIX, TXN_INDEX_SUFFIX, offset_of,
     path_in,
 };
-use crate::log::scan::HeaderScan;
-use crate::os::{Disk, OpenMode};
+use crate::scan::HeaderScan;
+use klog_os::{Disk, OpenMode};
 
 /// Completes the replacements in `folder` that have a `.log.swap` file, and undoes the others.
 ///

@@ -6,10 +6,10 @@
 //! 3. Remove the suffix `.swap`. Sync.
 
 use super::write::{CleanedSegment, SUFFIXES};
-use crate::base::Millis;
-use crate::log::Log;
-use crate::log::error::StorageError;
-use crate::log::file_names::{
+use klog_base::Millis;
+use crate::Log;
+use crate::error::StorageError;
+use crate::file_names::{
     CLEANED_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, SWAP_SUFFIX, TXN_INDEX_SUFFIX, path_in,
 };
 

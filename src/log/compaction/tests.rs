@@ -5,14 +5,14 @@ use std::sync::Arc;
 use proptest::prelude::*;
 
 use super::{CleanError, CleanLimits, Replacement};
-use crate::base::{
+use klog_base::{
     LeaderEpoch, Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition,
 };
-use crate::config::TopicConfig;
-use crate::log::tests::data;
-use crate::log::{FileCache, Log, LogDir};
-use crate::os::Os;
-use crate::record::{
+use klog_config::TopicConfig;
+use crate::tests::data;
+use crate::{FileCache, Log, LogDir};
+use klog_os::Os;
+use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Checked, Codec, records, split_batches,
 };
 

@@ -1,14 +1,14 @@
 use std::path::Path;
 
 use super::tests::{DAY, Fixture, config, open};
-use crate::base::LeaderEpoch;
-use crate::base::{Millis, Offset};
-use crate::config::TopicConfig;
-use crate::log::AbortedTxn;
-use crate::log::producer::transaction_tests::{end, write_keyed};
-use crate::log::tests::data;
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, BatchProducer, Codec, records, split_batches};
+use klog_base::LeaderEpoch;
+use klog_base::{Millis, Offset};
+use klog_config::TopicConfig;
+use crate::AbortedTxn;
+use crate::producer::transaction_tests::{end, write_keyed};
+use crate::tests::data;
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, BatchProducer, Codec, records, split_batches};
 
 fn fixture(folder: &Path) -> Fixture {
     open(folder, TopicConfig { delete_retention_ms: 1000, ..config() })

@@ -4,10 +4,10 @@
 
 use std::collections::{HashMap, HashSet};
 
-use crate::log::index::{AbortedTxn, TxnIndexEntry};
-use crate::log::producer::ProducerStates;
-use crate::log::producer::TxnMarker;
-use crate::record::{Batch, BatchHeader};
+use crate::index::{AbortedTxn, TxnIndexEntry};
+use crate::producer::ProducerStates;
+use crate::producer::TxnMarker;
+use klog_record::{Batch, BatchHeader};
 
 /// The aborted transactions in the compacted range, by producer, in order of offset.
 #[derive(Debug, Default)]

@@ -8,17 +8,17 @@ use std::sync::Arc;
 
 use super::plan::{CleanPlan, KeyOffsets, SourceReader, SourceSegment};
 use super::{CleanError, Throttle};
-use crate::base::Millis;
-use crate::log::error::StorageError;
-use crate::log::file_names::{
+use klog_base::Millis;
+use crate::error::StorageError;
+use crate::file_names::{
     CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX,
     TXN_INDEX_SUFFIX, path_in,
 };
-use crate::log::producer::snapshot;
-use crate::log::segment::{BatchSummary, Segment};
-use crate::log::truncation_count::SeenTruncations;
-use crate::os::DiskFile;
-use crate::record::{
+use crate::producer::snapshot;
+use crate::segment::{BatchSummary, Segment};
+use crate::truncation_count::SeenTruncations;
+use klog_os::DiskFile;
+use klog_record::{
     Batch, BatchHeader, FilterError, FilterOptions, FilteredBatch, MAX_DECOMPRESSED_BYTES,
     filter_records, set_delete_horizon, without_records,
 };

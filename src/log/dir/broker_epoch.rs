@@ -6,9 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::LogDir;
-use crate::log::error::StorageError;
-use crate::log::file_names::{META_PROPERTIES, REGISTERED, REPLICATION_CHECKPOINT};
-use crate::os::OpenMode;
+use crate::error::StorageError;
+use crate::file_names::{META_PROPERTIES, REGISTERED, REPLICATION_CHECKPOINT};
+use klog_os::OpenMode;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -89,8 +89,8 @@ impl LogDir {
 mod tests {
     use std::sync::Arc;
 
-    use crate::log::{FileCache, LogDir};
-    use crate::os::Os;
+    use crate::{FileCache, LogDir};
+    use klog_os::Os;
 
     #[test]
     fn killed_broker_proves_its_records_until_the_machine_restarts() {

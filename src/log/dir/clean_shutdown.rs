@@ -1,8 +1,8 @@
 //! The clean shutdown file, which the next start finds only after a clean stop.
 
 use super::LogDir;
-use crate::log::error::StorageError;
-use crate::log::file_names::CLEAN_SHUTDOWN;
+use crate::error::StorageError;
+use crate::file_names::CLEAN_SHUTDOWN;
 
 impl LogDir {
     /// Writes the clean shutdown file again after a refused start that changed nothing, so that the

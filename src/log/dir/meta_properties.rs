@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::LogDir;
-use crate::base::{BrokerId, TopicId};
-use crate::log::error::{LogDirError, StorageError};
-use crate::log::file_names::{META_PROPERTIES, ZOOKEEPER_META_PROPERTIES};
-use crate::os::Disk;
+use klog_base::{BrokerId, TopicId};
+use crate::error::{LogDirError, StorageError};
+use crate::file_names::{META_PROPERTIES, ZOOKEEPER_META_PROPERTIES};
+use klog_os::Disk;
 
 /// The ids in a `meta.properties` file.
 #[derive(Clone, PartialEq, Eq, Debug)]

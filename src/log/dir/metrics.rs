@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
-use crate::base::{Durations, TopicPartition};
+use klog_base::{Durations, TopicPartition};
 
 #[derive(Debug, Default)]
 pub struct DirMetrics {
@@ -20,12 +20,12 @@ pub struct DirMetrics {
 
 impl DirMetrics {
     /// Runs one sync, and records its duration unless it fails.
-    pub(in crate::log) fn sync<E>(&self, sync: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
+    pub(crate) fn sync<E>(&self, sync: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
         timed(&self.syncs, sync)
     }
 
     /// Runs a flush, and records its duration unless it fails.
-    pub(in crate::log) fn flush<E>(&self, flush: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
+    pub(crate) fn flush<E>(&self, flush: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
         timed(&self.flushes, flush)
     }
 }

@@ -16,17 +16,17 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::base::{Offset, TopicId, TopicPartition, with_causes};
-use crate::config::TopicConfig;
-use crate::log::Log;
-use crate::log::checkpoint_file::PartitionOffsets;
-use crate::log::error::{LogDirError, OpenError, StorageError};
-use crate::log::file_cache::FileCache;
-use crate::log::file_names::{
+use klog_base::{Offset, TopicId, TopicPartition, with_causes};
+use klog_config::TopicConfig;
+use crate::Log;
+use crate::checkpoint_file::PartitionOffsets;
+use crate::error::{LogDirError, OpenError, StorageError};
+use crate::file_cache::FileCache;
+use crate::file_names::{
     CLEAN_SHUTDOWN, DELETE_DIR_SUFFIX, FSYNC_FAILED, LOCK, PARTITION_METADATA,
 };
-use crate::log::recovery::{RecoveryReport, RecoveryStart};
-use crate::os::{FileSystem, FolderLock, LockError, OpenMode, Os};
+use crate::recovery::{RecoveryReport, RecoveryStart};
+use klog_os::{FileSystem, FolderLock, LockError, OpenMode, Os};
 pub use checkpoints::DirCheckpoints;
 pub use future_folder::FutureFolder;
 pub use meta_properties::{

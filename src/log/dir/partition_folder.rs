@@ -3,10 +3,10 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use crate::base::{PartitionIndex, TopicId, TopicName, TopicPartition};
-use crate::log::error::StorageError;
-use crate::log::file_names::{LOG_SUFFIX, RECOVERY_POINT_CHECKPOINT, offset_of};
-use crate::os::{Disk, Entry};
+use klog_base::{PartitionIndex, TopicId, TopicName, TopicPartition};
+use crate::error::StorageError;
+use crate::file_names::{LOG_SUFFIX, RECOVERY_POINT_CHECKPOINT, offset_of};
+use klog_os::{Disk, Entry};
 
 /// Creates a folder and its parents, durably. A checkpoint in it shows that this was done before.
 pub(super) fn create_durably(disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {

@@ -4,8 +4,8 @@
 use std::path::PathBuf;
 
 use super::LogDir;
-use crate::log::file_names::SPACE_RESERVE;
-use crate::os::{OpenMode, Os};
+use crate::file_names::SPACE_RESERVE;
+use klog_os::{OpenMode, Os};
 
 pub const RESERVED_BYTES: u64 = 1 << 20;
 
@@ -69,9 +69,9 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::base::Millis;
-    use crate::log::FileCache;
-    use crate::os::sim::SimOs;
+    use klog_base::Millis;
+    use crate::FileCache;
+    use klog_os::sim::SimOs;
 
     #[test]
     fn reserve_is_released_only_when_the_disk_is_full() {

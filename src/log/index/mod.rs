@@ -19,8 +19,8 @@ use std::io::IoSlice;
 use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 
-use crate::log::error::StorageError;
-use crate::os::{Disk, OpenMode};
+use crate::error::StorageError;
+use klog_os::{Disk, OpenMode};
 pub use txn_index::{AbortedTxn, TxnIndexEntry, TxnIndexState, are_sound};
 
 pub trait IndexEntry: Copy + PartialEq + std::fmt::Debug {

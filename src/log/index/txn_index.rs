@@ -2,8 +2,8 @@
 //! order of their markers.
 
 use super::{Entries, IndexEntry};
-use crate::log::error::StorageError;
-use crate::log::segment::Segment;
+use crate::error::StorageError;
+use crate::segment::Segment;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct AbortedTxn {
@@ -105,7 +105,7 @@ impl Segment {
     /// The aborted transactions that end at or above `from`.
     pub fn aborted_from(
         &self,
-        disk: &dyn crate::os::Disk,
+        disk: &dyn klog_os::Disk,
         from: i64,
     ) -> Result<Vec<TxnIndexEntry>, StorageError> {
         self.txn_index.with(disk, |entries| entries_from(&entries, from))

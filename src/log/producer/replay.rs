@@ -2,12 +2,12 @@
 
 use super::snapshot;
 use super::state::ProducerStates;
-use crate::log::Log;
-use crate::log::error::{ReadError, StorageError};
-use crate::log::file_names::{PRODUCER_SNAPSHOT_SUFFIX, offset_of, path_in};
-use crate::log::index::{AbortedTxn, TxnIndexEntry};
-use crate::log::scan::{FileBatch, HeaderScan, TxnMarker};
-use crate::log::segment::Segment;
+use crate::Log;
+use crate::error::{ReadError, StorageError};
+use crate::file_names::{PRODUCER_SNAPSHOT_SUFFIX, offset_of, path_in};
+use crate::index::{AbortedTxn, TxnIndexEntry};
+use crate::scan::{FileBatch, HeaderScan, TxnMarker};
+use crate::segment::Segment;
 
 impl ProducerStates {
     /// Applies a marker. Returns the transaction that it aborts.
@@ -42,7 +42,7 @@ impl Log {
     ///
     /// # Errors
     /// The error of the scan or of `visit`, with the segment.
-    pub(in crate::log) fn for_each_batch<'a>(
+    pub(crate) fn for_each_batch<'a>(
         &'a self,
         from: i64,
         to: i64,
@@ -74,7 +74,7 @@ impl Log {
     ///
     /// # Errors
     /// `Damaged` for a batch that cannot be decoded; `Storage` for a failed read.
-    pub(in crate::log) fn producers_at(&self, base: i64) -> Result<ProducerStates, ReadError> {
+    pub(crate) fn producers_at(&self, base: i64) -> Result<ProducerStates, ReadError> {
         // Listing the folder is slow, and the caller does this for each segment.
         if let Some(known) = self.snapshot_at(base)? {
             return Ok(known);
@@ -129,7 +129,7 @@ impl Log {
     }
 
     /// The offsets in the names of the producer snapshots, ascending.
-    pub(in crate::log) fn snapshots(&self) -> Result<Vec<i64>, StorageError> {
+    pub(crate) fn snapshots(&self) -> Result<Vec<i64>, StorageError> {
         let entries =
             self.disk().list(&self.folder).map_err(StorageError::at("list", &self.folder))?;
         let mut offsets: Vec<i64> = entries

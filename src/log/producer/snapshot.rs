@@ -10,9 +10,9 @@ use std::path::Path;
 use bytes::{BufMut, Bytes};
 
 use super::state::{BatchMetadata, ProducerStateEntry, ProducerStates};
-use crate::base::{Cursor, CursorError};
-use crate::log::error::StorageError;
-use crate::os::Disk;
+use klog_base::{Cursor, CursorError};
+use crate::error::StorageError;
+use klog_os::Disk;
 
 const VERSION: i16 = 1;
 /// The CRC covers the bytes from here on.

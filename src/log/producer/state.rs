@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::TxnMarker;
 use super::transactions::EndTxn;
 use super::verification_guard::VerificationState;
-use crate::base::{Offset, ProducerId, Protection};
-use crate::log::error::AppendError;
-use crate::record::BatchHeader;
+use klog_base::{Offset, ProducerId, Protection};
+use crate::error::AppendError;
+use klog_record::BatchHeader;
 
 /// Batches remembered per producer: the most that a client has in flight.
 const REMEMBERED: usize = 5;
@@ -276,7 +276,7 @@ impl ProducerStates {
 
     /// Adds an entry of a snapshot. Entries of the same epoch add up to at most five batches; an
     /// entry of another epoch replaces earlier ones.
-    pub(in crate::log) fn restore(&mut self, id: i64, mut producer: ProducerStateEntry) {
+    pub(crate) fn restore(&mut self, id: i64, mut producer: ProducerStateEntry) {
         let known = self.by_id.remove(&id);
         if let Some(start) = known.as_ref().and_then(|known| known.transaction_start) {
             self.open.remove(&(start, id));

@@ -1,8 +1,8 @@
 use super::*;
-use crate::record::layout::{LENGTH_AT, MAGIC_AT};
+use klog_record::layout::{LENGTH_AT, MAGIC_AT};
 
 fn batch(epoch: i16, first_sequence: i32, count: i32) -> BatchHeader {
-    let mut bytes = [0; crate::record::HEADER_LEN];
+    let mut bytes = [0; klog_record::HEADER_LEN];
     bytes[LENGTH_AT..LENGTH_AT + 4].copy_from_slice(&49i32.to_be_bytes());
     bytes[MAGIC_AT] = 2;
     let mut header = BatchHeader::parse(&bytes).unwrap();
@@ -154,7 +154,7 @@ fn marker_with_an_old_epoch_is_fenced() {
     let Err(error @ AppendError::CoordinatorFenced { got: 7, current: 8, .. }) = fenced else {
         panic!("{fenced:?}")
     };
-    assert_eq!(error.code(), crate::base::ErrorCode::TransactionCoordinatorFenced);
+    assert_eq!(error.code(), klog_base::ErrorCode::TransactionCoordinatorFenced);
 }
 
 #[test]

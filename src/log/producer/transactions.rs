@@ -2,12 +2,12 @@
 
 use super::TxnMarker;
 use super::state::ProducerStateEntry;
-use crate::base::{LeaderEpoch, Millis};
-use crate::log::Log;
-use crate::log::append::AppendInfo;
-use crate::log::error::AppendError;
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, BatchProducer};
+use klog_base::{LeaderEpoch, Millis};
+use crate::Log;
+use crate::append::AppendInfo;
+use crate::error::AppendError;
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, BatchProducer};
 
 /// The end of a producer's transaction, as decided by the transaction coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -65,7 +65,7 @@ impl Log {
     }
 
     /// Applies a marker that was appended to the active segment.
-    pub(in crate::log) fn complete_txn(&mut self, marker: &TxnMarker) {
+    pub(crate) fn complete_txn(&mut self, marker: &TxnMarker) {
         let began = self.producers.started(marker.producer_id);
         if let Some(aborted) = self.producers.complete_txn(marker) {
             self.active().txn_index.push(aborted);
@@ -89,4 +89,4 @@ impl Log {
 
 #[cfg(test)]
 #[path = "transactions_tests.rs"]
-pub(in crate::log) mod tests;
+pub(crate) mod tests;

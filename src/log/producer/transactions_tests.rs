@@ -5,19 +5,19 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::base::Offset;
-use crate::log::tests::{NOW, config, data, open, open_with};
-use crate::log::{AbortedTxn, LogSlice, RecoveryStart, Verification};
-use crate::record::{
+use klog_base::Offset;
+use crate::tests::{NOW, config, data, open, open_with};
+use crate::{AbortedTxn, LogSlice, RecoveryStart, Verification};
+use klog_record::{
     BatchBuilder, BatchOptions, Limits, Scratch, records, split_batches, validate_produced,
 };
 
 /// Appends a record to the producer's transaction, and opens one if necessary.
-pub(in crate::log) fn write(log: &mut Log, id: i64, epoch: i16, base_sequence: i32) -> AppendInfo {
+pub(crate) fn write(log: &mut Log, id: i64, epoch: i16, base_sequence: i32) -> AppendInfo {
     write_keyed(log, (id, epoch, base_sequence), b"key")
 }
 
-pub(in crate::log) fn write_keyed(
+pub(crate) fn write_keyed(
     log: &mut Log,
     (id, epoch, base_sequence): (i64, i16, i32),
     key: &[u8],
@@ -39,7 +39,7 @@ pub(in crate::log) fn write_keyed(
     .unwrap()
 }
 
-pub(in crate::log) fn end(
+pub(crate) fn end(
     log: &mut Log,
     producer_id: i64,
     producer_epoch: i16,
@@ -203,8 +203,8 @@ fn transaction_state_survives_restarts_and_damaged_indexes() {
         log = if chance.random() {
             open_with(dir.path(), config(1000), recovery).unwrap().0
         } else {
-            let os = crate::os::Os::real();
-            let files = std::sync::Arc::new(crate::log::FileCache::new(os.disk.clone(), 16));
+            let os = klog_os::Os::real();
+            let files = std::sync::Arc::new(crate::FileCache::new(os.disk.clone(), 16));
             let partition = log_partition();
             let folder = dir.path().to_path_buf();
             let mut log =
@@ -221,10 +221,10 @@ fn transaction_state_survives_restarts_and_damaged_indexes() {
     }
 }
 
-fn log_partition() -> crate::base::TopicPartition {
-    crate::base::TopicPartition {
-        topic: crate::base::TopicName::new("events").unwrap(),
-        partition: crate::base::PartitionIndex::new(0),
+fn log_partition() -> klog_base::TopicPartition {
+    klog_base::TopicPartition {
+        topic: klog_base::TopicName::new("events").unwrap(),
+        partition: klog_base::PartitionIndex::new(0),
     }
 }
 

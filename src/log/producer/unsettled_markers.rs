@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Offset, with_causes};
-use crate::log::Log;
-use crate::log::error::ReadError;
+use klog_base::{Offset, with_causes};
+use crate::Log;
+use crate::error::ReadError;
 
 /// Largest number of separate entries.
 const ENTRIES_AT_MOST: usize = 4096;
@@ -65,7 +65,7 @@ impl Log {
 
     /// The last stable offset if the log ended at `bound`, which must not be below both the recovery
     /// point and the high watermark.
-    pub(in crate::log) fn stable_below(&self, bound: Offset) -> Offset {
+    pub(crate) fn stable_below(&self, bound: Offset) -> Offset {
         let unsettled = self.unsettled_markers.first_from(bound.get());
         let first = self.producers.first_open().into_iter().chain(unsettled).min();
         let first = first.map(|first| Offset::new(first.max(0)));
@@ -73,13 +73,13 @@ impl Log {
     }
 
     /// Markers below this offset cannot disappear any more.
-    pub(in crate::log) fn settled(&self) -> Offset {
+    pub(crate) fn settled(&self) -> Offset {
         self.recovery_point.min(self.high_watermark())
     }
 
     /// Finds the markers from `from` on in the batches, unless they are known. Only a start or a
     /// truncation leaves unknown ones.
-    pub(in crate::log) fn find_unsettled_markers(&mut self, from: Offset) {
+    pub(crate) fn find_unsettled_markers(&mut self, from: Offset) {
         let known_from = self.unsettled_markers.known_from;
         if from.get() >= known_from {
             return;

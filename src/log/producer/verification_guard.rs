@@ -10,10 +10,10 @@
 use std::collections::BTreeMap;
 
 use super::transactions::EndTxn;
-use crate::base::Millis;
-use crate::log::Log;
-use crate::log::error::AppendError;
-use crate::record::BatchHeader;
+use klog_base::Millis;
+use crate::Log;
+use crate::error::AppendError;
+use klog_record::BatchHeader;
 
 /// Largest number of pending verifications. Another one replaces the oldest.
 const AWAITED_AT_MOST: usize = 4096;
@@ -146,7 +146,7 @@ impl Log {
     }
 
     /// Checks that a batch which is not a duplicate fits its producer's history and transaction.
-    pub(in crate::log) fn check_producer(
+    pub(crate) fn check_producer(
         &self,
         header: &BatchHeader,
         guard: Option<VerificationGuard>,

@@ -1,10 +1,10 @@
 use std::path::Path;
 
 use super::*;
-use crate::base::{ErrorCode, LeaderEpoch};
-use crate::log::AppendInfo;
-use crate::log::tests::{NOW, open};
-use crate::record::{
+use klog_base::{ErrorCode, LeaderEpoch};
+use crate::AppendInfo;
+use crate::tests::{NOW, open};
+use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Limits, Scratch, validate_produced,
 };
 
@@ -72,7 +72,7 @@ fn only_the_first_batch_of_a_transaction_needs_a_guard() {
     append(&mut log, &batch(0, 2), None).unwrap();
     let open = log.begin_verification(batch(0, 3).header(), false).unwrap();
     assert_eq!(open, Verification::Open);
-    assert_eq!(log.last_stable_offset(), crate::base::Offset::ZERO);
+    assert_eq!(log.last_stable_offset(), klog_base::Offset::ZERO);
     end(&mut log, 0, 1);
     assert_eq!(log.last_stable_offset(), log.end());
     // A duplicate needs no verification.

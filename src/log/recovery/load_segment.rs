@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use super::truncate::Corruption;
 use super::{RecoveryReport, RecoveryStart};
-use crate::base::Offset;
-use crate::log::Log;
-use crate::log::check::UncheckedRanges;
-use crate::log::error::{OpenError, ReadError, StorageError};
-use crate::log::index::{Index, OffsetEntry, TimeEntry, TxnIndexEntry, TxnIndexState};
-use crate::log::scan::{BatchVerifier, FileBatch, HeaderScan};
-use crate::log::segment::{Segment, TimestampOffset};
-use crate::record::BatchHeader;
+use klog_base::Offset;
+use crate::Log;
+use crate::check::UncheckedRanges;
+use crate::error::{OpenError, ReadError, StorageError};
+use crate::index::{Index, OffsetEntry, TimeEntry, TxnIndexEntry, TxnIndexState};
+use crate::scan::{BatchVerifier, FileBatch, HeaderScan};
+use crate::segment::{Segment, TimestampOffset};
+use klog_record::BatchHeader;
 
 impl Log {
     /// Loads a segment and verifies its batches from the recovery point on. Returns the first

@@ -13,22 +13,22 @@ mod truncate;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::{Offset, TopicPartition};
-use crate::config::TopicConfig;
-use crate::log::Log;
-use crate::log::compaction;
-use crate::log::error::{OpenError, StorageError};
-use crate::log::file_cache::FileCache;
-use crate::log::file_names::{
+use klog_base::{Offset, TopicPartition};
+use klog_config::TopicConfig;
+use crate::Log;
+use crate::compaction;
+use crate::error::{OpenError, StorageError};
+use crate::file_cache::FileCache;
+use crate::file_names::{
     CLEANED_SUFFIX, DELETED_SUFFIX, INDEX_SUFFIX, LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX,
     TIME_INDEX_SUFFIX, TMP_SUFFIX, TXN_INDEX_SUFFIX, offset_of, path_in,
 };
-use crate::log::leader_epochs::LeaderEpochs;
-use crate::log::producer::{ProducerStates, UnsettledMarkers, VerificationStates};
-use crate::log::segment::Segment;
-use crate::log::truncation_count::TruncationCount;
-use crate::log::unsynced_names::UnsyncedNames;
-use crate::os::Os;
+use crate::leader_epochs::LeaderEpochs;
+use crate::producer::{ProducerStates, UnsettledMarkers, VerificationStates};
+use crate::segment::Segment;
+use crate::truncation_count::TruncationCount;
+use crate::unsynced_names::UnsyncedNames;
+use klog_os::Os;
 
 /// Knowledge about a log before it is opened.
 #[derive(Clone, Copy, Debug, Default)]

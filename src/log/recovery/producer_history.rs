@@ -3,9 +3,9 @@
 //! A producer may have five batches in flight when the broker goes down, and sends all of them
 //! again. Kafka's snapshots contain only the last one; the others are read from the log.
 
-use crate::log::Log;
-use crate::log::error::ReadError;
-use crate::record::BatchHeader;
+use crate::Log;
+use crate::error::ReadError;
+use klog_record::BatchHeader;
 
 /// How much of the log's end is searched: five batches of the default maximum size, and those of
 /// other producers between them.

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use super::RecoveryReport;
-use crate::base::{LeaderEpoch, Offset};
-use crate::log::Log;
-use crate::log::error::{Damage, OpenError, ReadError, StorageError};
-use crate::log::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
-use crate::log::leader_epochs::LeaderEpochs;
-use crate::log::producer::snapshot;
-use crate::log::segment::Segment;
-use crate::record::BatchHeader;
+use klog_base::{LeaderEpoch, Offset};
+use crate::Log;
+use crate::error::{Damage, OpenError, ReadError, StorageError};
+use crate::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
+use crate::leader_epochs::LeaderEpochs;
+use crate::producer::snapshot;
+use crate::segment::Segment;
+use klog_record::BatchHeader;
 
 impl Log {
     pub(super) fn load_epochs(&mut self, recovered: &mut RecoveryReport) -> Result<(), OpenError> {

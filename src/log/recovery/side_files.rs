@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 
 use super::RecoveryStart;
-use crate::base::{LeaderEpoch, Offset};
-use crate::log::Log;
-use crate::log::error::{OpenError, StorageError};
-use crate::log::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
-use crate::log::index::OffsetEntry;
-use crate::log::leader_epochs::LeaderEpochs;
-use crate::log::segment::{Segment, TimestampOffset};
-use crate::record::BatchHeader;
+use klog_base::{LeaderEpoch, Offset};
+use crate::Log;
+use crate::error::{OpenError, StorageError};
+use crate::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
+use crate::index::OffsetEntry;
+use crate::leader_epochs::LeaderEpochs;
+use crate::segment::{Segment, TimestampOffset};
+use klog_record::BatchHeader;
 
 impl Log {
     /// Compares the last entries of both indexes with the batches. Returns the position from which

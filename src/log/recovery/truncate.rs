@@ -9,10 +9,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{RecoveryReport, RecoveryStart};
-use crate::log::Log;
-use crate::log::error::{OpenError, StorageError};
-use crate::log::file_names::{LOG_SUFFIX, path_in};
-use crate::log::scan::BatchVerifier;
+use crate::Log;
+use crate::error::{OpenError, StorageError};
+use crate::file_names::{LOG_SUFFIX, path_in};
+use crate::scan::BatchVerifier;
 
 /// The first invalid position in a log.
 #[derive(Debug)]

@@ -1,8 +1,8 @@
 use std::io;
 
 use super::FileBatch;
-use crate::os::DiskFile;
-use crate::record::{BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
+use klog_os::DiskFile;
+use klog_record::{BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
 
 /// Bytes per read. Larger batches are read in pieces.
 const WINDOW: usize = 256 << 10;

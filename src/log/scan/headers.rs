@@ -5,9 +5,9 @@ use bytes::Bytes;
 
 use super::FileBatch;
 use super::TxnMarker;
-use crate::log::error::{ReadError, StorageError};
-use crate::os::{DiskFile, FileSlice};
-use crate::record::{Batch, BatchHeader, HEADER_LEN, Prefix};
+use crate::error::{ReadError, StorageError};
+use klog_os::{DiskFile, FileSlice};
+use klog_record::{Batch, BatchHeader, HEADER_LEN, Prefix};
 
 /// Read at once, so that small batches need no system call each.
 const WINDOW: usize = 4096;
@@ -49,7 +49,7 @@ impl<'a> HeaderScan<'a> {
             None
         };
         if prefix.size > left {
-            return Err(damaged(crate::record::BatchError::Short { wanted: prefix.size, left }));
+            return Err(damaged(klog_record::BatchError::Short { wanted: prefix.size, left }));
         }
         let last_offset = header.map_or(prefix.offset, |header| header.last_offset());
         let found = FileBatch { position, size: prefix.size, last_offset, header };

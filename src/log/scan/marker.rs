@@ -1,7 +1,7 @@
 //! Decodes the markers that end transactions.
 
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, BatchError, records};
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, BatchError, records};
 
 /// A marker's record is smaller than this.
 const MARKER_BYTES_AT_MOST: usize = 4096;

@@ -14,7 +14,7 @@ pub use marker::TxnMarker;
 pub use verifier::BatchVerifier;
 
 use super::segment::BatchSummary;
-use crate::record::BatchHeader;
+use klog_record::BatchHeader;
 
 /// A batch in a segment file, as its header describes it.
 #[derive(Clone, Copy, Debug)]

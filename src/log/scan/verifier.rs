@@ -3,10 +3,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::FileBatch;
-use crate::log::error::StorageError;
-use crate::os::DiskFile;
-use crate::record::layout::MAGIC_AT;
-use crate::record::{BatchError, BatchHeader, Checksum, HEADER_LEN};
+use crate::error::StorageError;
+use klog_os::DiskFile;
+use klog_record::layout::MAGIC_AT;
+use klog_record::{BatchError, BatchHeader, Checksum, HEADER_LEN};
 
 /// Bytes per read. Neither a large batch nor an invalid length takes much memory.
 const PIECE: usize = 256 << 10;

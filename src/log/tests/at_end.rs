@@ -2,7 +2,7 @@
 
 use super::roll::{flushed, machine};
 use super::*;
-use crate::os::sim::Faults;
+use klog_os::sim::Faults;
 
 #[test]
 fn reader_at_the_end_needs_no_file() {

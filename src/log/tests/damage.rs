@@ -14,9 +14,9 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::base::{Millis, PartitionIndex, TopicId, TopicName};
-use crate::log::check::CheckKind;
-use crate::record::{
+use klog_base::{Millis, PartitionIndex, TopicId, TopicName};
+use crate::check::CheckKind;
+use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Limits, Scratch, validate_produced,
 };
 

@@ -2,9 +2,9 @@
 //! appended.
 
 use super::*;
-use crate::log::file_names::LEADER_EPOCH_CHECKPOINT;
-use crate::os::sim::SimOs;
-use crate::record::split_fetched;
+use crate::file_names::LEADER_EPOCH_CHECKPOINT;
+use klog_os::sim::SimOs;
+use klog_record::split_fetched;
 
 /// The records of a Fetch response from `from` on: the last batch is cut after `max_bytes`.
 pub(super) fn fetch(leader: &Log, from: Offset, max_bytes: usize) -> Bytes {

@@ -5,7 +5,7 @@ use std::fs;
 
 use super::damage::{BATCHES, Stop, append, id, left_behind, open, open_dir, served};
 use super::*;
-use crate::base::TopicId;
+use klog_base::TopicId;
 
 const BOTH: [Stop; 2] = [Stop::Clean, Stop::Killed];
 

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::*;
 use super::{append, batch, config, partition};
-use crate::base::Millis;
-use crate::os::Clock as _;
-use crate::os::sim::{Faults, Latency, SimOs};
+use klog_base::Millis;
+use klog_os::Clock as _;
+use klog_os::sim::{Faults, Latency, SimOs};
 
 const FOLDER: &str = "/data/t-0";
 
@@ -98,7 +98,7 @@ fn index_lost_in_a_power_cut_is_rebuilt() {
         for at in 0..30 {
             let found = data(log.slice(Offset::new(at), log.end(), 1, true));
             let first = found.slices[0].read().unwrap();
-            let first = crate::record::split_batches(first).next().unwrap().unwrap();
+            let first = klog_record::split_batches(first).next().unwrap().unwrap();
             assert_eq!(first.header().base_offset, at, "seed {seed}");
         }
         assert!(log.producers().any(|(id, it)| id == 7 && it.batches.len() == 5), "seed {seed}");
@@ -121,7 +121,7 @@ fn gap_at_a_segment_end_is_valid_only_after_compaction() {
         log.roll().unwrap();
         let recovery = killed(log, was_compacted);
         let first = Path::new(FOLDER).join("00000000000000000000.log");
-        let first = sim.os().disk.open(&first, crate::os::OpenMode::Write).unwrap();
+        let first = sim.os().disk.open(&first, klog_os::OpenMode::Write).unwrap();
         first.set_len(last.position).unwrap();
         let opened = open(&sim, &config, recovery);
         assert_eq!(opened.is_ok(), was_compacted, "{:?}", opened.err());

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::*;
 use super::{NOW, append, config, open, open_with};
-use crate::base::Millis;
-use crate::log::index::{IndexEntry, TimeEntry};
-use crate::record::{Batch, BatchBuilder, BatchOptions, Codec};
+use klog_base::Millis;
+use crate::index::{IndexEntry, TimeEntry};
+use klog_record::{Batch, BatchBuilder, BatchOptions, Codec};
 
 /// Timestamps in a batch, relative to the first one. The second record has the largest timestamp.
 const TIMES: [i64; 4] = [0, 6, 2, 6];
@@ -137,7 +137,7 @@ fn marker_is_found_by_timestamp_as_in_kafka() {
         commit: true,
         transaction_version: 2,
     };
-    log.append_marker(end, crate::base::LeaderEpoch::ZERO, Millis(NOW.0 + 50)).unwrap();
+    log.append_marker(end, klog_base::LeaderEpoch::ZERO, Millis(NOW.0 + 50)).unwrap();
     let max_timestamp = data(log.offset_of_max_timestamp()).unwrap();
     assert_eq!((max_timestamp.offset.get(), max_timestamp.timestamp.0), (4, NOW.0 + 50));
     let found = data(log.offset_for_timestamp(Millis(NOW.0 + 7))).unwrap();

@@ -2,7 +2,7 @@
 
 use bytestring::ByteString;
 
-use crate::wire::message;
+use klog_wire::message;
 
 message! {
     /// A feature has a new level (KIP-584).

@@ -9,8 +9,8 @@ use bytes::Bytes;
 
 use super::METADATA_VERSION;
 use super::features::written_version;
-use crate::base::{Cursor, CursorError, put_uvarint};
-use crate::wire::{DecodeError, EncodeError, Encoder, Fields, Versions};
+use klog_base::{Cursor, CursorError, put_uvarint};
+use klog_wire::{DecodeError, EncodeError, Encoder, Fields, Versions};
 
 /// The frame version at the start of each record's value.
 const FRAME_VERSION: u32 = 1;
@@ -46,7 +46,7 @@ macro_rules! records {
 
         impl MetadataRecord {
             /// The number, schema and versions of every record type.
-            pub const ALL: &'static [(i16, &'static crate::wire::Schema, Versions)] =
+            pub const ALL: &'static [(i16, &'static klog_wire::Schema, Versions)] =
                 &[$(($kind, $group::$record::SCHEMA, Versions { min: $min, max: $max }),)*];
 
             /// Encodes the record for the newest metadata.version.

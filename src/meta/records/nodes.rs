@@ -2,8 +2,8 @@
 
 use bytestring::ByteString;
 
-use crate::wire::broker_registration::Listener;
-use crate::wire::{Uuid, message};
+use klog_wire::broker_registration::Listener;
+use klog_wire::{Uuid, message};
 
 message! {
     /// A broker registered.

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use crate::wire::message;
-use crate::wire::{SecretBytes, Uuid};
+use klog_wire::message;
+use klog_wire::{SecretBytes, Uuid};
 
 message! {
     /// An ACL was created.

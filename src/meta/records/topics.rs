@@ -2,8 +2,8 @@
 
 use bytestring::ByteString;
 
-use crate::wire::Uuid;
-use crate::wire::message;
+use klog_wire::Uuid;
+use klog_wire::message;
 
 message! {
     /// A topic was created.

@@ -1,8 +1,8 @@
 //! The options of a JAAS line with `OAuthBearerLoginModule`, as Java's clients and brokers have them.
 
 use super::{OAuthSettings, OAuthUrl};
-use crate::auth::JaasLogin;
-use crate::net::{Tls, TlsSettings, TlsSource};
+use klog_auth::JaasLogin;
+use crate::{Tls, TlsSettings, TlsSource};
 
 /// The options that add a name and a value to the login.
 const EXTENSION: &str = "extension_";
@@ -77,7 +77,7 @@ pub fn tls_of_issuer(login: &JaasLogin) -> Result<Tls, &'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auth::parse_jaas;
+    use klog_auth::parse_jaas;
 
     fn settings(options: &str) -> Result<OAuthSettings, &'static str> {
         let class = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";

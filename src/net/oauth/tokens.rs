@@ -17,9 +17,9 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::{HttpUrl, OAuthUrl};
-use crate::auth::{SaslCredentials, SaslMechanism, token_lifetime};
-use crate::base::Secret;
-use crate::net::{HttpError, HttpRequest, SecurityError, Tls};
+use klog_auth::{SaslCredentials, SaslMechanism, token_lifetime};
+use klog_base::Secret;
+use crate::{HttpError, HttpRequest, SecurityError, Tls};
 
 /// A longer token fits into no message of a login.
 const MAX_TOKEN_BYTES: u64 = 256 << 10;
@@ -131,7 +131,7 @@ impl OAuthTokens {
     }
 
     /// Fetches the next token in the background if the current one is old.
-    pub(in crate::net) fn prepare(&self) {
+    pub(crate) fn prepare(&self) {
         // A locked token is being fetched.
         let is_old = self.current.try_lock().is_ok_and(|current| {
             current.as_ref().is_some_and(|token| Instant::now() >= token.renew_at)
@@ -143,7 +143,7 @@ impl OAuthTokens {
     }
 
     /// Forgets a token that the broker has refused.
-    pub(in crate::net) async fn discard(&self) {
+    pub(crate) async fn discard(&self) {
         *self.current.lock().await = None;
     }
 

@@ -17,10 +17,10 @@ pub enum OAuthUrl {
 /// An absolute URL with `http` or `https`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpUrl {
-    pub(in crate::net) uri: Uri,
+    pub(crate) uri: Uri,
     /// Without the brackets of an IPv6 address.
-    pub(in crate::net) host: String,
-    pub(in crate::net) port: u16,
+    pub(crate) host: String,
+    pub(crate) port: u16,
 }
 
 impl OAuthUrl {

@@ -2,7 +2,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::net::SecurityError;
+use crate::SecurityError;
 
 /// Why a connection to a broker failed. `address` is the broker's, as the config or the cluster
 /// gave it.

@@ -9,10 +9,10 @@ use bytestring::ByteString;
 use tokio::io::AsyncReadExt;
 
 use super::{CloseSignal, ConnectionError, InFlightQueue};
-use crate::net::SecurityError;
-use crate::net::security_error::explain;
-use crate::net::stream::ReadHalf;
-use crate::wire::{Encoder, Piece, Request, decode_response_header, encode_request_header};
+use crate::SecurityError;
+use crate::security_error::explain;
+use crate::stream::ReadHalf;
+use klog_wire::{Encoder, Piece, Request, decode_response_header, encode_request_header};
 
 /// Buffer space to reserve when no frame is partly read.
 const READ_BYTES: usize = 16 * 1024;

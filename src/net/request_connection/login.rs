@@ -6,12 +6,12 @@ use tokio::time::Instant;
 
 use super::writer::Writer;
 use super::{ConnectionError, RequestConnection};
-use crate::auth::{SaslClient, SaslCredentials};
-use crate::base::ErrorCode;
-use crate::net::{OAuthTokens, Security, SecurityError};
-use crate::wire::SecretBytes;
-use crate::wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
-use crate::wire::sasl_handshake::SaslHandshakeRequest;
+use klog_auth::{SaslClient, SaslCredentials};
+use klog_base::ErrorCode;
+use crate::{OAuthTokens, Security, SecurityError};
+use klog_wire::SecretBytes;
+use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use klog_wire::sasl_handshake::SaslHandshakeRequest;
 
 /// Version 0 of SaslHandshake continues with bare tokens. Brokers since 1.0 have version 1.
 const HANDSHAKE_VERSION: i16 = 1;

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Stream;
-use crate::wire::{Fields as _, Request};
+use klog_wire::{Fields as _, Request};
 use login::Login;
 
 pub use error::ConnectionError;

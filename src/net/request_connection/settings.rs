@@ -2,8 +2,8 @@ use std::time::Duration;
 
 use bytestring::ByteString;
 
-use crate::auth::SaslCredentials;
-use crate::net::{OAuthTokens, Tls};
+use klog_auth::SaslCredentials;
+use crate::{OAuthTokens, Tls};
 
 /// Settings of an outgoing connection.
 #[derive(Clone, Debug)]

@@ -12,10 +12,10 @@ use tokio::net::TcpStream;
 
 use super::login::{Login, LoginSource};
 use super::{AddressFamily, ConnectionError, ConnectionSettings, RequestConnection, frames};
-use crate::base::ErrorCode;
-use crate::net::Stream;
-use crate::wire::Request;
-use crate::wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
+use klog_base::ErrorCode;
+use crate::Stream;
+use klog_wire::Request;
+use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 
 /// Client software name for the broker's metrics. KIP-511 allows letters, digits, `-` and `.`.
 const SOFTWARE_NAME: &str = "klog";

@@ -14,8 +14,8 @@ use super::login::Login;
 use super::{
     CloseSignal, Completion, ConnectionError, InFlightQueue, InFlightRequest, QueuedRequest,
 };
-use crate::net::stream::WriteHalf;
-use crate::wire::Request;
+use crate::stream::WriteHalf;
+use klog_wire::Request;
 
 /// Most buffers passed to one vectored write; the system allows 1024.
 const WRITE_PIECES: usize = 64;

@@ -5,8 +5,8 @@ use rustls::pki_types::CertificateDer;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
 
-use crate::auth::distinguished_name;
-use crate::base::Millis;
+use klog_auth::distinguished_name;
+use klog_base::Millis;
 
 /// The details of a certificate and its owner.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct CertificateDetails {
 
 impl CertificateDetails {
     /// `None` if it is damaged.
-    pub(in crate::net) fn read(der: &CertificateDer<'_>) -> Option<CertificateDetails> {
+    pub(crate) fn read(der: &CertificateDer<'_>) -> Option<CertificateDetails> {
         let (_, certificate) = x509_parser::parse_x509_certificate(der).ok()?;
         let validity = certificate.validity();
         let time = |at: x509_parser::time::ASN1Time| Millis(at.timestamp().saturating_mul(1000));

@@ -15,7 +15,7 @@ use rustls::{
 
 use super::context::may_issue;
 use super::{TlsVersion, version_1};
-use crate::net::SecurityError;
+use crate::SecurityError;
 
 #[derive(Debug)]
 pub(super) struct ClientVerifier {

@@ -12,7 +12,7 @@ use x509_parser::x509::X509Version;
 use super::store::{self, Contents};
 use super::verifier::Verifier;
 use super::{TlsSettings, TlsVersion};
-use crate::net::SecurityError;
+use crate::SecurityError;
 
 pub(super) fn build(settings: &TlsSettings) -> Result<ClientConfig, SecurityError> {
     let provider = Arc::new(provider(&settings.cipher_suites)?);

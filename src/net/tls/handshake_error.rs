@@ -3,7 +3,7 @@ use std::io;
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 
 use super::certificate::describe_fault;
-use crate::net::frame::other_protocol;
+use crate::frame::other_protocol;
 
 /// Why the TLS handshake with a client failed.
 #[derive(Debug, thiserror::Error)]

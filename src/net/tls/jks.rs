@@ -8,7 +8,7 @@ use subtle::ConstantTimeEq;
 
 use super::pem::private_key;
 use super::store::{Contents, StoreFault};
-use crate::base::{Cursor, CursorError, Secret};
+use klog_base::{Cursor, CursorError, Secret};
 
 const DIGEST_BYTES: usize = 20;
 

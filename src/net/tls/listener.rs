@@ -20,10 +20,10 @@ use super::client_verifier::ClientVerifier;
 use super::files::{FileVersions, versions};
 use super::session::{ServerConfigs, TlsSession};
 use super::{HandshakeError, Tls, TlsSettings, context};
-use crate::auth::{Principal, PrincipalRules};
-use crate::base::{Millis, utc_time};
-use crate::net::SecurityError;
-use crate::net::security_error::explain;
+use klog_auth::{Principal, PrincipalRules};
+use klog_base::{Millis, utc_time};
+use crate::SecurityError;
+use crate::security_error::explain;
 
 /// Whether a listener asks its clients for certificates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -145,7 +145,7 @@ impl ListenerTls {
     }
 
     /// Performs the handshake with a client.
-    pub(in crate::net) async fn accept(
+    pub(crate) async fn accept(
         &self,
         socket: &TcpStream,
         timeout: Duration,
@@ -176,7 +176,7 @@ impl ListenerTls {
     }
 
     /// The owner of a client's certificate.
-    pub(in crate::net) fn principal(
+    pub(crate) fn principal(
         &self,
         session: &TlsSession,
     ) -> Result<Principal, HandshakeError> {

@@ -12,12 +12,11 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::*;
-use crate::auth::{Principal, PrincipalRules};
-use crate::base::Millis;
-use crate::config::Listener as Address;
-use crate::net::stream::{ReadHalf, WriteHalf};
-use crate::net::{Connection, ConnectionLimits, FileSending, FrameLimits, Listener, MemoryPool};
-use crate::os::Chunk;
+use klog_auth::{Principal, PrincipalRules};
+use klog_base::Millis;
+use crate::stream::{ReadHalf, WriteHalf};
+use crate::{Connection, ConnectionLimits, FileSending, FrameLimits, Listener, MemoryPool};
+use klog_os::Chunk;
 
 const SECOND: Duration = Duration::from_secs(10);
 
@@ -53,7 +52,7 @@ async fn accept(
     let tls = Arc::new(ListenerTls::load(tls, now()).unwrap());
     let limits = ConnectionLimits::new(10, 10);
     let mut listeners =
-        Listener::bind(&Address::plaintext("127.0.0.1", 0), Some(&tls), 16, &limits).unwrap();
+        Listener::bind("PLAINTEXT", "127.0.0.1", 0, Some(&tls), 16, &limits).unwrap();
     let listener = listeners.remove(0);
     let address = listener.local_addr().unwrap();
     (address, async move { listener.accept().await })
@@ -249,7 +248,7 @@ async fn key_exchange(offered: &[&'static dyn SupportedKxGroup]) -> (NamedGroup,
     roots.add(ca.certificate.clone()).unwrap();
     let provider = CryptoProvider {
         kx_groups: offered.to_vec(),
-        ..crate::net::tls::context::provider(&[]).unwrap()
+        ..crate::tls::context::provider(&[]).unwrap()
     };
     let config = rustls::ClientConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()

@@ -7,7 +7,7 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::store::{Contents, StoreFault};
-use crate::base::Secret;
+use klog_base::Secret;
 
 const BEGIN: &str = "-----BEGIN ";
 const DASHES: &str = "-----";

@@ -20,7 +20,7 @@ const READ_BYTES: usize = 32 << 10;
 const HANDSHAKE: u8 = 0x16;
 
 /// An encrypted connection.
-pub(in crate::net) struct TlsSession(Mutex<State>);
+pub(crate) struct TlsSession(Mutex<State>);
 
 struct State {
     tls: ServerConnection,
@@ -92,14 +92,14 @@ impl TlsSession {
     }
 
     /// The certificate that the client has proved to own.
-    pub(in crate::net) fn client_certificate(&self) -> Option<CertificateDer<'static>> {
+    pub(crate) fn client_certificate(&self) -> Option<CertificateDer<'static>> {
         let state = self.0.lock();
         state.tls.peer_certificates()?.first().cloned()
     }
 
     /// Appends decrypted bytes to `buffer`, about `step` of them if so many have arrived. Returns 0
     /// once the client has closed the connection.
-    pub(in crate::net) async fn fill(
+    pub(crate) async fn fill(
         &self,
         socket: &TcpStream,
         buffer: &mut BytesMut,
@@ -116,7 +116,7 @@ impl TlsSession {
 
     /// Encrypts some of the bytes and sends what the socket accepts. Returns how many were encrypted:
     /// the last ones may need [`Self::flush`] to leave.
-    pub(in crate::net) fn write(
+    pub(crate) fn write(
         &self,
         socket: &TcpStream,
         parts: &[IoSlice<'_>],
@@ -134,12 +134,12 @@ impl TlsSession {
     ///
     /// # Errors
     /// `WouldBlock` if the socket does not accept all of them.
-    pub(in crate::net) fn flush(&self, socket: &TcpStream) -> io::Result<()> {
+    pub(crate) fn flush(&self, socket: &TcpStream) -> io::Result<()> {
         self.0.lock().flush(socket)
     }
 
     /// Tells the client that the connection ends here, as far as this is possible without waiting.
-    pub(in crate::net) fn close(&self, socket: &TcpStream) {
+    pub(crate) fn close(&self, socket: &TcpStream) {
         let mut state = self.0.lock();
         state.tls.send_close_notify();
         let _ = state.flush(socket);

@@ -1,7 +1,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// Settings of TLS on outgoing connections. The default trusts the system's CAs, checks the
 /// broker's certificate and name, and has no certificate of its own.

@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
 use super::*;
-use crate::base::Secret;
+use klog_base::Secret;
 
 /// A key with its certificate.
 struct Pair {

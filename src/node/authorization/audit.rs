@@ -5,11 +5,11 @@ use std::fmt;
 use std::net::IpAddr;
 
 use super::Right;
-use crate::auth::{
+use klog_auth::{
     Acl, Operation, PatternType, Permission, Principal, ResourceType, Verdict, WILDCARD, target,
 };
-use crate::base::quoted;
-use crate::net::ClientLogLimiter;
+use klog_base::quoted;
+use klog_net::ClientLogLimiter;
 
 /// The target of the audit log's lines.
 pub const AUDIT: &str = "klog::audit";
@@ -143,7 +143,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::api::table::{FETCH, REPLICATE};
+    use crate::fetch::{FETCH, REPLICATE};
 
     #[test]
     fn remedy_is_a_command_that_a_shell_can_run() {

@@ -1,7 +1,6 @@
 //! Authorization: decides what a client may do, before a handler sees the request.
 //!
-//! Each request has a [`Guarded`] implementation: from its row in the table of APIs, or
-//! beside its handler. The implementation takes the refused parts out of the request, and adds their errors to the
+//! Each API has a guard, which takes the refused parts out of the request, and adds their errors to the
 //! response. An item of a list stays only with a [`Pass`], which only a successful check makes, so the
 //! handler never decides about rights. Without an authorizer, only the limit on repetitions applies.
 
@@ -18,15 +17,15 @@ pub use self::operations::{CLUSTER_OPERATIONS, GROUP_OPERATIONS, TOPIC_OPERATION
 pub use self::right::Right;
 
 use self::audit::{Question, Reason};
-use super::dispatch::Call;
+use super::dispatch::{Call, Handler};
 use super::node::Node;
-use crate::auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
-use crate::base::{ErrorCode, TopicId};
-use crate::config::BrokerConfig;
-use crate::meta::Image;
-use crate::net::ClientLogLimiter;
-use crate::server::{Origin, Reply};
-use crate::wire::{Fields, Request};
+use klog_auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
+use klog_base::{ErrorCode, TopicId};
+use klog_config::BrokerConfig;
+use klog_meta::Image;
+use klog_net::ClientLogLimiter;
+use klog_server::{Origin, Reply};
+use klog_wire::{Fields, Request};
 
 /// A resource name that Kafka asks about to find out whether a client may use any resource.
 const ANY_NAME: &str = "hardcode";
@@ -96,7 +95,6 @@ impl Access {
     }
 
     /// The rights of a client of the schema registry; `None` without an authorizer.
-    #[cfg(feature = "schemas")]
     pub fn of_registry(node: &Arc<Node>, principal: Principal, address: IpAddr) -> Option<Access> {
         Some(Access {
             is_super: node.authorizer.as_ref()?.is_super_user(&principal),
@@ -231,31 +229,20 @@ impl<T> Checked<T> {
     }
 }
 
-/// A request whose rights are known.
-pub trait Guarded: Request {
-    /// Takes out of the request what the client may not do.
-    fn authorize(&mut self, access: &Access) -> Checked<Self::Response>;
-
-    /// How often the request repeats a resource whose description is much longer than its name.
-    fn repetitions(&self) -> usize {
-        0
-    }
-}
-
 /// Calls a handler for the allowed parts of a request.
-pub fn guard<R: Guarded>(
+pub(crate) fn guard<R: Request>(
     access: &Access,
     mut call: Call<R>,
-    handler: impl FnOnce(Call<R>) -> Reply<R::Response>,
+    handler: &Handler<R>,
 ) -> Reply<R::Response>
 where
     R::Response: Send + 'static,
 {
     call.checked_image = Some(access.image.clone());
-    match call.request.authorize(access) {
-        Checked::Allowed => handler(call),
+    match (handler.authorize)(&mut call.request, access) {
+        Checked::Allowed => (handler.handle)(call),
         Checked::Refused(response) => Reply::ready(response),
-        Checked::Partly(complete) => handler(call).completed(complete),
+        Checked::Partly(complete) => (handler.handle)(call).completed(complete),
         Checked::Closed => Reply::Close,
     }
 }

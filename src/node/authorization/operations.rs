@@ -1,8 +1,7 @@
 //! The operations that a client may do with a resource, as responses list them (KIP-430).
 
 use super::{Access, Right};
-use crate::api::table::SEE_CLUSTER;
-use crate::auth::{CLUSTER_NAME, Operation, ResourceType};
+use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
 
 /// READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS: all operations, which
 /// are allowed without an authorizer.
@@ -27,9 +26,9 @@ impl Access {
         allowed.fold(0, |bits, operation| bits | bit(*operation))
     }
 
-    /// The same for the cluster. Nothing for a client that may not describe it.
-    pub fn cluster_operations(&self) -> i32 {
-        match self.allows_cluster(SEE_CLUSTER) {
+    /// The same for the cluster. Nothing for a client without the right to `describe` it.
+    pub fn cluster_operations(&self, describe: Right) -> i32 {
+        match self.allows_cluster(describe) {
             true => self.operations(ResourceType::Cluster, CLUSTER_NAME),
             false => 0,
         }

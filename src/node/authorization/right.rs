@@ -1,7 +1,7 @@
 //! The right that an API asks for.
 
-use crate::auth::{Operation, ResourceType};
-use crate::base::ErrorCode;
+use klog_auth::{Operation, ResourceType};
+use klog_base::ErrorCode;
 
 /// An operation on a resource of some type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -11,6 +11,10 @@ pub struct Right {
 }
 
 impl Right {
+    pub const fn new(operation: Operation, resource: ResourceType) -> Right {
+        Right { operation, resource }
+    }
+
     /// The error of a client without this right.
     pub fn error(self) -> ErrorCode {
         match self.resource {

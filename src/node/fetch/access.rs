@@ -3,13 +3,16 @@
 
 use std::sync::Arc;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::node::Node;
-use crate::api::table::{FETCH, REPLICATE};
-use crate::auth::CLUSTER_NAME;
-use crate::base::ErrorCode;
-use crate::server::Origin;
-use crate::wire::fetch::{FetchRequest, FetchResponse};
+use crate::authorization::{Access, Checked, Right};
+use crate::Node;
+use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
+use klog_base::ErrorCode;
+use klog_server::Origin;
+use klog_wire::fetch::{FetchRequest, FetchResponse};
+
+pub const FETCH: Right = Right::new(Operation::Read, ResourceType::Topic);
+pub const REPLICATE: Right = Right::new(Operation::ClusterAction, ResourceType::Cluster);
+pub const RIGHTS: &[Right] = &[FETCH, REPLICATE];
 
 #[derive(Clone, Debug)]
 pub enum FetchAccess {
@@ -48,14 +51,12 @@ impl FetchAccess {
     }
 }
 
-impl Guarded for FetchRequest {
     /// On a controllers' listener, this is the metadata log. A broker's handler knows the partitions of
     /// a fetch session, which the request does not name, and checks them itself.
-    fn authorize(&mut self, access: &Access) -> Checked<FetchResponse> {
+    pub(super) fn authorize(_: &mut FetchRequest, access: &Access) -> Checked<FetchResponse> {
         if !access.for_controller || access.allows_cluster(REPLICATE) {
             return Checked::Allowed;
         }
         let error_code = REPLICATE.error().to_wire();
         Checked::Refused(FetchResponse { error_code, ..Default::default() })
     }
-}

@@ -2,13 +2,13 @@
 
 use super::read::PartitionRead;
 use super::{FetchOptions, FetchedPartition, is_urgent};
-use crate::api::handlers::common::leader_hints::{LeaderEndpoint, LeaderHints};
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::partition::{FetchPlan, PlannedPartition, ReportedOffsets, Served};
-use crate::server::Answer;
-use crate::wire::Records;
-use crate::wire::fetch::{FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint};
+use crate::leader_hints::{LeaderEndpoint, LeaderHints};
+use crate::Node;
+use klog_base::ErrorCode;
+use klog_partition::{FetchPlan, PlannedPartition, ReportedOffsets, Served};
+use klog_server::Answer;
+use klog_wire::Records;
+use klog_wire::fetch::{FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint};
 
 pub fn answer(
     node: &Node,
@@ -89,7 +89,7 @@ pub fn answer(
     if !served.is_empty() {
         node.fetch_sessions.answered(plan.session_id, &served);
     }
-    debug_assert!(options.version >= 7 || plan.session_id == 0);
+    assert!(options.version >= 7 || plan.session_id == 0);
     let response = FetchResponse {
         session_id: plan.session_id,
         responses,

@@ -22,26 +22,31 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use bytestring::ByteString;
 use tokio::time::Instant;
+
+pub use self::access::{FETCH, REPLICATE, RIGHTS};
 
 use self::access::FetchAccess;
 use self::answer::answer;
 use self::park::park;
 use self::prepare::Preparation;
 use self::read::{NotRead, PartitionRead, find, read};
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::{ErrorCode, TopicId, millis};
-use crate::net::ListenerName;
-use crate::os::steady_ms;
-use crate::partition::{
+use crate::dispatch::{self, Call, Handler};
+use klog_server::{Dispatched, Origin, Refusal};
+use klog_wire::RequestHeader;
+use crate::Node;
+use klog_base::{ErrorCode, TopicId, millis};
+use klog_net::ListenerName;
+use klog_os::steady_ms;
+use klog_partition::{
     FetchPlan, FetchPosition, Partition, PartitionKey, PlannedPartition, SessionRequest, Waiter,
     WakeOn,
 };
-use crate::server::{Reply, RequestQuota};
-use crate::wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, PartitionData};
-use crate::wire::{Fields as _, Records};
+use klog_server::{Reply, RequestQuota};
+use klog_wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, PartitionData};
+use klog_wire::{Fields as _, Records};
 
 /// Fetches of more partitions take milliseconds, and are served in the pool for heavy requests.
 const MANY_PARTITIONS: usize = 500;
@@ -100,7 +105,16 @@ struct FetchedPartition {
     read: PartitionRead,
 }
 
-pub fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
+/// The entry of the table of APIs.
+///
+/// # Errors
+/// The reason to close the connection.
+pub fn serve(node: &Arc<Node>, origin: Origin, header: RequestHeader, rest: Bytes) -> Result<Dispatched, Refusal> {
+    let handler = Handler { repetitions: |_| 0, authorize: access::authorize, handle };
+    dispatch::handle(node, origin, header, rest, handler)
+}
+
+fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
     if call.origin.is_for_controller {
         return super::quorum_api::fetch(call);
     }
@@ -231,16 +245,14 @@ fn plan(
     node.fetch_sessions.plan(request, positions, &forgotten)
 }
 
-impl PlannedPartition {
     /// Has the partition wake the fetch at its next change. Do this before reading it, so that no
     /// change in between is missed.
-    fn watch(&mut self, partition: &Partition, changes: &Arc<Waiter>, options: &FetchOptions) {
-        if !self.is_watched {
-            partition.wait(changes, self.number, options.wakes_on());
-            self.is_watched = true;
+    fn watch(planned: &mut PlannedPartition, partition: &Partition, changes: &Arc<Waiter>, options: &FetchOptions) {
+        if !planned.is_watched {
+            partition.wait(changes, planned.number, options.wakes_on());
+            planned.is_watched = true;
         }
     }
-}
 
 /// Reads all partitions of a plan, and watches them for a session. Also returns the
 /// preparation that some of them need first.
@@ -256,7 +268,7 @@ fn collect(
     for planned in &mut plan.partitions {
         let read = find(node, &planned.key, options).map_err(NotRead::from).and_then(|it| {
             if let Some(changes) = &plan.changes {
-                planned.watch(&it, changes, options);
+                watch(planned, &it, changes, options);
             }
             read(node, &it, &planned.position, options, left, is_empty)
         });

@@ -10,10 +10,10 @@ use super::read::{NotRead, PartitionRead, find, read};
 use super::{
     FetchOptions, FetchedPartition, MANY_PARTITIONS, collect, is_complete, is_unknown, is_urgent,
 };
-use crate::api::node::Node;
-use crate::partition::FetchPlan;
-use crate::server::Answer;
-use crate::wire::fetch::FetchResponse;
+use crate::Node;
+use klog_partition::FetchPlan;
+use klog_server::Answer;
+use klog_wire::fetch::FetchResponse;
 
 /// Waits for data. `sizes` has the bytes of each partition, if they are watched since these were
 /// read.
@@ -36,7 +36,7 @@ pub async fn park(
         for index in std::mem::take(&mut indexes) {
             let planned = &mut plan.partitions[index];
             let read = find(&node, &planned.key, &options).map_err(NotRead::from).and_then(|it| {
-                planned.watch(&it, &changes, &options);
+                watch(planned, &it, &changes, &options);
                 read(&node, &it, &planned.position, &options, options.max_bytes, true)
             });
             match read {

@@ -1,9 +1,9 @@
 //! The replica that a consumer had better read from: one in its own rack (KIP-392).
 
-use crate::api::node::Node;
-use crate::base::Offset;
-use crate::config::ReplicaSelector;
-use crate::replica::Leader;
+use crate::Node;
+use klog_base::Offset;
+use klog_config::ReplicaSelector;
+use klog_replica::Leader;
 
 /// Returns the in-sync follower in the consumer's rack that has most records. `None` if the consumer
 /// stays with the leader: its rack is the leader's, or has no replica with the offset.

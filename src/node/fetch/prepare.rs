@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::api::node::Node;
-use crate::log::{Prefetch, SegmentCheck};
-use crate::partition::Partition;
+use crate::Node;
+use klog_log::{Prefetch, SegmentCheck};
+use klog_partition::Partition;
 
 /// Preparation for reading one partition.
 pub enum Preparation {

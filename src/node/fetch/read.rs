@@ -5,15 +5,15 @@ use std::sync::Arc;
 use super::FetchOptions;
 use super::preferred_replica::preferred_replica;
 use super::prepare::Preparation;
-use crate::api::handlers::common::partition_lookup;
-use crate::api::node::Node;
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::log::{AbortedTxn, LogSlice, Read};
-use crate::partition::{FetchPosition, Partition, PartitionKey};
-use crate::remote::RemoteBatches;
-use crate::replica::{Reader, Replica, ReplicaFetch};
-use crate::wire::Records;
-use crate::wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
+use crate::partition_lookup;
+use crate::Node;
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_log::{AbortedTxn, LogSlice, Read};
+use klog_partition::{FetchPosition, Partition, PartitionKey};
+use klog_remote::RemoteBatches;
+use klog_replica::{Reader, Replica, ReplicaFetch};
+use klog_wire::Records;
+use klog_wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
 
 /// The first version in which consumers may read from followers.
 const FOLLOWERS_SERVE_FROM: i16 = 11;

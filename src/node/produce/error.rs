@@ -1,10 +1,10 @@
 //! The reasons for refusing a batch, and the responses that they lead to.
 
-use crate::base::{ErrorCode, with_causes};
-use crate::coordinator::TxnRefusal;
-use crate::record::{BatchError, InvalidBatch, RecompressError};
-use crate::replica::AppendError;
-use crate::wire::produce::{BatchIndexAndErrorMessage, PartitionProduceResponse};
+use klog_base::{ErrorCode, with_causes};
+use klog_coordinator::TxnRefusal;
+use klog_record::{BatchError, InvalidBatch, RecompressError};
+use klog_replica::AppendError;
+use klog_wire::produce::{BatchIndexAndErrorMessage, PartitionProduceResponse};
 
 /// The reason why a batch was not appended.
 #[derive(Debug, thiserror::Error)]

@@ -23,27 +23,31 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use bytestring::ByteString;
 
+pub use self::guard::{PRODUCE, RIGHTS};
+
 use self::error::ProduceError;
 use self::transaction::{
     AddedPartitions, error_for_version, partitions_to_add, transaction_version,
 };
 use self::validation::{one_batch, validate};
-use super::common::leader_hints::LeaderHints;
-use super::common::partition_lookup;
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
-use crate::coordinator::{
+use crate::leader_hints::LeaderHints;
+use crate::partition_lookup;
+use crate::dispatch::{self, Call, Handler};
+use klog_server::{Dispatched, Origin, Refusal};
+use klog_wire::RequestHeader;
+use crate::Node;
+use klog_base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
+use klog_coordinator::{
     Admission, InTransaction, PendingAdmission, TxnRefusal, begin_verification,
 };
-use crate::log::{Verification, VerificationGuard};
-use crate::net::ListenerName;
-use crate::partition::{Appended, Partition, TopicLogs, Unacknowledged};
-use crate::record::{Batch, Checked, Codec};
-use crate::server::Reply;
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
-use crate::wire::Records;
-use crate::wire::produce::{
+use klog_log::{Verification, VerificationGuard};
+use klog_net::ListenerName;
+use klog_partition::{Appended, Partition, TopicLogs, Unacknowledged};
+use klog_record::{Batch, Checked, Codec};
+use klog_server::Reply;
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_wire::Records;
+use klog_wire::produce::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceRequest, ProduceResponse,
     TopicProduceResponse,
 };
@@ -65,7 +69,16 @@ struct Outcome {
     wait: Option<Unacknowledged>,
 }
 
-pub fn handle(call: Call<ProduceRequest>) -> Reply<ProduceResponse> {
+/// The entry of the table of APIs.
+///
+/// # Errors
+/// The reason to close the connection.
+pub fn serve(node: &Arc<Node>, origin: Origin, header: RequestHeader, rest: Bytes) -> Result<Dispatched, Refusal> {
+    let handler = Handler { repetitions: |_| 0, authorize: guard::authorize, handle };
+    dispatch::handle(node, origin, header, rest, handler)
+}
+
+fn handle(call: Call<ProduceRequest>) -> Reply<ProduceResponse> {
     let effort = if call.origin.offloaded { usize::MAX } else { LIGHT_BYTES };
     serve(Work::new(call), effort)
 }

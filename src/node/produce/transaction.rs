@@ -4,9 +4,9 @@
 
 use std::cell::Cell;
 
-use crate::base::{ErrorCode, TopicPartition};
-use crate::coordinator::{InTransaction, TxnRefusal};
-use crate::txn::{ProducerIdAndEpoch, TxnVersion};
+use klog_base::{ErrorCode, TopicPartition};
+use klog_coordinator::{InTransaction, TxnRefusal};
+use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 
 /// The coordinator's answer to adding all of a request's partitions to their transaction, cached for
 /// the last producer in the request. Older clients' partitions are verified one by one.

@@ -6,9 +6,9 @@ use bytes::Bytes;
 
 use super::LIGHT_BYTES;
 use super::error::ProduceError;
-use crate::base::{ErrorCode, Millis};
-use crate::config::{CompressionType, TopicConfig};
-use crate::record::{
+use klog_base::{ErrorCode, Millis};
+use klog_config::{CompressionType, TopicConfig};
+use klog_record::{
     Batch, BatchError, Checked, Codec, DecompressError, InvalidBatch, Limits, Scratch,
     TimestampType, recompress, validate_produced,
 };

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::rng::Rng;
-use crate::base::Millis;
+use klog_base::Millis;
 
 /// Size in bytes that a disk writes completely or not at all.
 const SECTOR: usize = 512;

@@ -13,8 +13,8 @@ use super::content::Content;
 use super::faults::{Cut, Faults, Latency, draw_fate, eio, enospc};
 use super::rng::Rng;
 use super::tree::{Folder, Id, Node, Tree};
-use crate::base::Millis;
-use crate::os::{
+use klog_base::Millis;
+use crate::{
     Clock, Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Space,
 };
 

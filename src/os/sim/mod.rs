@@ -22,6 +22,7 @@ mod clock;
 mod content;
 mod disk;
 mod faults;
+mod page_cache;
 mod rng;
 #[cfg(test)]
 mod tests;
@@ -33,11 +34,12 @@ pub use clock::{SimClock, SimEntropy};
 pub use content::LostPages;
 pub use disk::SimDisk;
 pub use faults::{Faults, Latency};
+pub use page_cache::evict;
 pub use rng::Rng;
 pub use tree::NameOrder;
 
 use super::Os;
-use crate::base::Millis;
+use klog_base::Millis;
 
 #[derive(Clone, Debug)]
 pub struct SimOs {

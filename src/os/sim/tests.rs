@@ -3,7 +3,7 @@ use std::io::IoSlice;
 use std::path::Path;
 
 use super::*;
-use crate::os::{Clock, Disk, DiskFile, LockError, OpenMode};
+use crate::{Clock, Disk, DiskFile, LockError, OpenMode};
 
 const START: Millis = Millis(1_700_000_000_000);
 

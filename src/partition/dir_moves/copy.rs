@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use super::FutureLog;
-use crate::base::{Millis, with_causes};
-use crate::log::{AppendError, Read, ReadError, StorageError};
-use crate::partition::local::Partition;
-use crate::replica::{Applied, ApplyError, CopyStep, FutureReplica, LogBounds};
+use klog_base::{Millis, with_causes};
+use klog_log::{AppendError, Read, ReadError, StorageError};
+use crate::local::Partition;
+use klog_replica::{Applied, ApplyError, CopyStep, FutureReplica, LogBounds};
 
 /// The state of the copy after a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -21,7 +21,7 @@ use self::copy::{Copied, CopyError, copy};
 use super::future_log::FutureLog;
 use super::local::Partition;
 use super::storage::Storage;
-use crate::base::with_causes;
+use klog_base::with_causes;
 
 /// The most bytes that are copied in one step.
 const CHUNK: usize = 1 << 20;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::Partitions;
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::log::{self, AppendInfo, EndTxn, Log, VerificationGuard};
-use crate::partition::local::Partition;
-use crate::partition::unacknowledged::Unacknowledged;
-use crate::record::{Batch, Checked};
-use crate::replica::AppendError;
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::{self as log, AppendInfo, EndTxn, Log, VerificationGuard};
+use crate::local::Partition;
+use crate::unacknowledged::Unacknowledged;
+use klog_record::{Batch, Checked};
+use klog_replica::AppendError;
 
 /// The result of an append.
 #[derive(Clone, Copy, Debug)]

@@ -7,16 +7,16 @@ use std::sync::atomic::Ordering;
 
 use super::lost_replica::Loss;
 use super::{Partitions, Slot, TopicLogs, recovery_totals};
-use crate::base::{
+use klog_base::{
     LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
 };
-use crate::config::{DEAD_LETTERS_ENABLED, REMOTE_STORAGE_ENABLE, TopicConfig};
-use crate::log::{OpenError, RecoveryReport};
-use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
-use crate::os::steady_ms;
-use crate::partition::local::Partition;
-use crate::replica::{Assignment, Transition};
+use klog_config::{DEAD_LETTERS_ENABLED, REMOTE_STORAGE_ENABLE, TopicConfig};
+use klog_log::{OpenError, RecoveryReport};
+use klog_meta::records::topics::PartitionRecord;
+use klog_meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
+use klog_os::steady_ms;
+use crate::local::Partition;
+use klog_replica::{Assignment, Transition};
 
 /// The most topics named in one log line.
 const MAX_NAMES: usize = 10;

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::{Partitions, Slot};
-use crate::base::{Offset, PartitionIndex, TopicPartition};
-use crate::log::{LogDir, PartitionOffsets};
+use klog_base::{Offset, PartitionIndex, TopicPartition};
+use klog_log::{LogDir, PartitionOffsets};
 
 impl Partitions {
     /// Writes the checkpoints of all online directories. Returns the directories where that worked.

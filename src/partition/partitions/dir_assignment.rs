@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::Partitions;
-use crate::base::TopicId;
-use crate::config::BrokerConfig;
-use crate::log::LogDir;
-use crate::meta::{DirLoad, Image};
+use klog_base::TopicId;
+use klog_config::BrokerConfig;
+use klog_log::LogDir;
+use klog_meta::{DirLoad, Image};
 
 impl Partitions {
     /// The online directories with their loads.

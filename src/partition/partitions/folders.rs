@@ -4,9 +4,9 @@
 use std::path::PathBuf;
 
 use super::Partitions;
-use crate::base::{TopicId, TopicPartition, with_causes};
-use crate::meta::records::topics::PartitionRecord;
-use crate::quorum::METADATA_TOPIC;
+use klog_base::{TopicId, TopicPartition, with_causes};
+use klog_meta::records::topics::PartitionRecord;
+use klog_quorum::METADATA_TOPIC;
 
 impl Partitions {
     /// Returns the log directory of a partition, which may not have a folder yet. Other folders of
@@ -126,11 +126,11 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::base::{PartitionIndex, TopicName};
-    use crate::config::TopicConfig;
-    use crate::log::{FileCache, LogDir};
-    use crate::os::Os;
-    use crate::partition::partitions::Replication;
+    use klog_base::{PartitionIndex, TopicName};
+    use klog_config::TopicConfig;
+    use klog_log::{FileCache, LogDir};
+    use klog_os::Os;
+    use crate::partitions::Replication;
 
     const TOPIC: TopicId = TopicId([7; 16]);
     const DIRS: [TopicId; 2] = [TopicId([8; 16]), TopicId([9; 16])];

@@ -3,9 +3,9 @@
 
 use super::Partitions;
 use super::folders::{LOST, is_reserved};
-use crate::base::{Protection, TopicPartition};
-use crate::meta::records::topics::PartitionRecord;
-use crate::meta::{Image, Topic, allows_unclean};
+use klog_base::{Protection, TopicPartition};
+use klog_meta::records::topics::PartitionRecord;
+use klog_meta::{Image, Topic, allows_unclean};
 
 /// The state of a replica that is about to be opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

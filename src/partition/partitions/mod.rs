@@ -31,10 +31,10 @@ use self::recovery_totals::RecoveryTotals;
 use self::trash::Trash;
 use super::damaged_segment::DamagedSegments;
 use super::local::Partition;
-use crate::base::{TopicId, TopicName, TopicPartition};
-use crate::config::TopicConfig;
-use crate::log::{FutureFolder, LogDir, PartitionFolder, StorageError};
-use crate::meta::Image;
+use klog_base::{TopicId, TopicName, TopicPartition};
+use klog_config::TopicConfig;
+use klog_log::{FutureFolder, LogDir, PartitionFolder, StorageError};
+use klog_meta::Image;
 
 /// A partition of a topic on this node.
 #[derive(Clone, Debug)]

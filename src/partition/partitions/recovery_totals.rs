@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::log::{Log, RecoveryReport};
+use klog_log::{Log, RecoveryReport};
 
 /// The most names of rebuilt files in one log line.
 const MAX_NAMES: usize = 4;

@@ -7,11 +7,11 @@ use arc_swap::ArcSwap;
 use tokio::sync::mpsc;
 
 use super::Partitions;
-use crate::base::ErrorCode;
-use crate::meta::{Image, ReplicaDir};
-use crate::os::steady_ms;
-use crate::partition::local::Partition;
-use crate::replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};
+use klog_base::ErrorCode;
+use klog_meta::{Image, ReplicaDir};
+use klog_os::steady_ms;
+use crate::local::Partition;
+use klog_replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};
 
 /// A change of in-sync replicas to ask the controller for.
 #[derive(Debug)]

@@ -5,9 +5,9 @@
 //! could not begin behind them.
 
 use super::{Partitions, Slot};
-use crate::base::TopicPartition;
-use crate::config::TopicConfig;
-use crate::meta::{Image, Topic};
+use klog_base::TopicPartition;
+use klog_config::TopicConfig;
+use klog_meta::{Image, Topic};
 
 impl Partitions {
     /// Leaves tiered storage on only if it is klog's. Returns why this broker cannot host the topic.

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Release};
 
 use super::{TieredReplica, Tiering};
-use crate::base::Offset;
-use crate::log::StorageError;
-use crate::partition::local::Partition;
-use crate::remote::{Pages, RemoteError};
-use crate::replica::FetchPosition;
+use klog_base::Offset;
+use klog_log::StorageError;
+use crate::local::Partition;
+use klog_remote::{Pages, RemoteError};
+use klog_replica::FetchPosition;
 
 impl Tiering {
     /// Handles OFFSET_MOVED_TO_TIERED_STORAGE for a fetch from `position`, in the background.

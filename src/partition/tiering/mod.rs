@@ -21,13 +21,13 @@ use tokio::time::Instant;
 pub use self::reads::RemoteOffset;
 use super::local::Partition;
 use super::partitions::{Partitions, Slot};
-use crate::base::{Counter, LeaderEpoch, Offset};
-use crate::config::{BrokerConfig, RemoteConfig};
-use crate::meta::Image;
-use crate::os::{Os, Tasks};
-use crate::remote::catalog::topic_folder;
-use crate::remote::{Archive, Manifest, Reader, RemoteError, RemoteFolder};
-use crate::replica::ReplicationQuota;
+use klog_base::{Counter, LeaderEpoch, Offset};
+use klog_config::{BrokerConfig, RemoteConfig};
+use klog_meta::Image;
+use klog_os::{Os, Tasks};
+use klog_remote::catalog::topic_folder;
+use klog_remote::{Archive, Manifest, Reader, RemoteError, RemoteFolder};
+use klog_replica::ReplicationQuota;
 
 /// As that of the pool for heavy requests.
 const NICE: i32 = 5;
@@ -288,7 +288,7 @@ impl TieredReplica {
     /// once the replica is deleted.
     fn with_log<T, E: std::error::Error>(
         &self,
-        work: impl FnOnce(&mut crate::replica::Replica) -> Result<T, E>,
+        work: impl FnOnce(&mut klog_replica::Replica) -> Result<T, E>,
     ) -> Result<T, RemoteError> {
         tokio::task::block_in_place(|| {
             let mut replica = self.partition.replica();

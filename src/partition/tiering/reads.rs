@@ -7,11 +7,11 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 
 use super::{TieredReplica, Tiering};
-use crate::base::{ErrorCode, LeaderEpoch, Millis, Offset};
-use crate::log::TimedOffset;
-use crate::os::steady_ms;
-use crate::partition::local::Partition;
-use crate::remote::{Manifest, RemoteBatches, RemoteError, View};
+use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset};
+use klog_log::TimedOffset;
+use klog_os::steady_ms;
+use crate::local::Partition;
+use klog_remote::{Manifest, RemoteBatches, RemoteError, View};
 
 /// The pause before a parked fetch asks a failing store again.
 const RETRY: Duration = Duration::from_millis(300);

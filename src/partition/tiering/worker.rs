@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use super::{TieredReplica, Tiering};
-use crate::base::millis;
-use crate::log::Deletion;
-use crate::os::steady_ms;
-use crate::partition::retention::{DeletionReport, delete_expired};
-use crate::remote::RemoteError;
+use klog_base::millis;
+use klog_log::Deletion;
+use klog_os::steady_ms;
+use crate::retention::{DeletionReport, delete_expired};
+use klog_remote::RemoteError;
 
 /// The pause after a first failure. It doubles up to the interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);

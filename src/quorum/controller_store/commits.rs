@@ -3,14 +3,14 @@
 use super::decisions::{Committed, Decisions};
 use super::member::{Member, failed};
 use super::{Decided, Reply};
-use crate::base::{ErrorCode, Offset, with_causes};
-use crate::log::AppendError;
-use crate::meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
-use crate::quorum::load::{first_records, in_batches};
-use crate::quorum::replay::{ApplyError, apply_batch};
-use crate::quorum::{StartError, SubmitError};
-use crate::raft::{Input, KRAFT_VERSIONS};
-use crate::record::control::ControlRecord;
+use klog_base::{ErrorCode, Offset, with_causes};
+use klog_log::AppendError;
+use klog_meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
+use crate::load::{first_records, in_batches};
+use crate::replay::{ApplyError, apply_batch};
+use crate::{StartError, SubmitError};
+use klog_raft::{Input, KRAFT_VERSIONS};
+use klog_record::control::ControlRecord;
 
 impl Member {
     /// Becomes the active controller once the first batch of the own epoch is committed, and with it all

@@ -10,19 +10,19 @@ use tokio::sync::{oneshot, watch};
 
 use super::decisions::Decisions;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
-use crate::base::{LeaderEpoch, Offset, Protection, with_causes};
-use crate::log::LogDir;
-use crate::meta::{Image, MetadataRecord};
-use crate::os::{Os, steady_ms};
-use crate::quorum::load::Loaded;
-use crate::quorum::memory::{Memory, is_rejoining};
-use crate::quorum::metadata_log::MetadataLog;
-use crate::quorum::peers::{PeerEvent, Peers};
-use crate::quorum::published::Published;
-use crate::quorum::start_error::end_process;
-use crate::quorum::{StartError, SubmitError, TWIN};
-use crate::raft::{Caller, Input, Raft, Response, Stored, VoterHistory};
-use crate::record::control::Voter;
+use klog_base::{LeaderEpoch, Offset, Protection, with_causes};
+use klog_log::LogDir;
+use klog_meta::{Image, MetadataRecord};
+use klog_os::{Os, steady_ms};
+use crate::load::Loaded;
+use crate::memory::{Memory, is_rejoining};
+use crate::metadata_log::MetadataLog;
+use crate::peers::{PeerEvent, Peers};
+use crate::published::Published;
+use crate::start_error::end_process;
+use crate::{StartError, SubmitError, TWIN};
+use klog_raft::{Caller, Input, Raft, Response, Stored, VoterHistory};
+use klog_record::control::Voter;
 
 /// The most decisions that share one fdatasync.
 const MAX_GROUP: usize = 256;

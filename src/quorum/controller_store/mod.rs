@@ -1,5 +1,5 @@
 //! The metadata store of a controller: a node of the quorum that replicates the metadata log. A
-//! thread of its own owns the log and the state machine of [`crate::raft`], and flushes decisions that
+//! thread of its own owns the log and the state machine of [`klog_raft`], and flushes decisions that
 //! arrive together with one fdatasync.
 //!
 //! Only the active controller, the leader of the quorum, decides. A node that is alone is the only
@@ -26,12 +26,12 @@ use super::observer::{ControllerLink, submit};
 use super::published::Published;
 use super::start_error::StartError;
 use super::{MetadataStore, Status, SubmitError, Submitted};
-use crate::base::{ErrorCode, TopicId};
-use crate::log::{LogDir, StorageError};
-use crate::meta::{Answer, Command, Refused};
-use crate::os::Os;
-use crate::quorum::peers::PeerEvent;
-use crate::raft::{QuorumIdentity, Request, Response};
+use klog_base::{ErrorCode, TopicId};
+use klog_log::{LogDir, StorageError};
+use klog_meta::{Answer, Command, Refused};
+use klog_os::Os;
+use crate::peers::PeerEvent;
+use klog_raft::{QuorumIdentity, Request, Response};
 use member::Member;
 
 /// The metadata store of a controller.

@@ -1,7 +1,7 @@
 //! The quorum as one of its nodes sees it, for DescribeQuorum and the metrics.
 
-use crate::base::{Millis, Offset};
-use crate::raft::{Endpoints, Raft, Replica, ReplicaKey};
+use klog_base::{Millis, Offset};
+use klog_raft::{Endpoints, Raft, Replica, ReplicaKey};
 
 #[derive(Clone, Debug, Default)]
 pub struct QuorumView {
@@ -41,7 +41,7 @@ pub fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
     let replicas = raft.leader().map_or(&[][..], |leader| leader.replicas());
     let status = raft.status();
     let voters = raft.voters().latest();
-    let voter = |voter: &crate::record::control::Voter| {
+    let voter = |voter: &klog_record::control::Voter| {
         let key = ReplicaKey { id: voter.id, directory: voter.directory_id };
         if raft.leader().is_some() && status.leader == Some(voter.id) {
             let end = raft.log().end().get();

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::{BrokerId, TopicId};
-use crate::config::QuorumConfig;
-use crate::net::ConnectionSettings;
-use crate::raft::{self, Address, Endpoints, KRAFT_VERSIONS, QuorumIdentity};
-use crate::record::control::Voter;
+use klog_base::{BrokerId, TopicId};
+use klog_config::QuorumConfig;
+use klog_net::ConnectionSettings;
+use klog_raft::{self as raft, Address, Endpoints, KRAFT_VERSIONS, QuorumIdentity};
+use klog_record::control::Voter;
 
 /// The time between the elections that two voters begin after the leader's process has ended. It has to
 /// be longer than an election.

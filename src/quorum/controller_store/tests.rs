@@ -1,15 +1,15 @@
 use std::path::Path;
 
 use super::*;
-use crate::base::{BrokerId, Millis};
-use crate::log::{FileCache, OpenError};
-use crate::meta::Image;
-use crate::meta::records::cluster::FeatureLevelRecord;
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
-use crate::quorum::format_with;
-use crate::quorum::snapshot::{self, Content, SnapshotId};
-use crate::record::control::ControlRecord;
+use klog_base::{BrokerId, Millis};
+use klog_log::{FileCache, OpenError};
+use klog_meta::Image;
+use klog_meta::records::cluster::FeatureLevelRecord;
+use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_meta::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
+use crate::format_with;
+use crate::snapshot::{self, Content, SnapshotId};
+use klog_record::control::ControlRecord;
 
 fn start(folder: &Path) -> (LogDir, Result<ControllerStore, StartError>) {
     start_with(folder, u64::MAX)
@@ -145,7 +145,7 @@ fn start_from_a_snapshot_restores_the_image() {
 }
 
 fn write_kafka_snapshot(folder: &Path, voters: &[i32]) {
-    let voter = |id: &i32| crate::record::control::Voter {
+    let voter = |id: &i32| klog_record::control::Voter {
         id: *id,
         directory_id: TopicId([7; 16]),
         endpoints: vec![("CONTROLLER".into(), "localhost".into(), 9093)],
@@ -197,9 +197,9 @@ fn version_and_voters_of_the_quorum_outlive_snapshots() {
 /// A controller of Kafka may stop within a change of several batches.
 #[test]
 fn open_transaction_of_an_earlier_leader_is_aborted() {
-    use crate::meta::MetadataRecord;
-    use crate::meta::records::topics::TopicRecord;
-    use crate::quorum::metadata_log::MetadataLog;
+    use klog_meta::MetadataRecord;
+    use klog_meta::records::topics::TopicRecord;
+    use crate::metadata_log::MetadataLog;
     let folder = tempfile::tempdir().unwrap();
     let os = Os::real();
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -210,7 +210,7 @@ fn open_transaction_of_an_earlier_leader_is_aborted() {
         MetadataRecord::BeginTransaction(Default::default()),
         TopicRecord { name, topic_id, ..Default::default() }.into(),
     ];
-    log.append(&Image::default(), &records, crate::base::LeaderEpoch::new(1)).unwrap();
+    log.append(&Image::default(), &records, klog_base::LeaderEpoch::new(1)).unwrap();
     log.close().unwrap();
     drop((log, dir));
     let (_dir, store) = start(folder.path());
@@ -225,8 +225,8 @@ fn open_transaction_of_an_earlier_leader_is_aborted() {
 /// snapshots removed both.
 #[test]
 fn snapshot_is_not_due_before_more_is_committed() {
-    use crate::base::LeaderEpoch;
-    use crate::quorum::metadata_log::MetadataLog;
+    use klog_base::LeaderEpoch;
+    use crate::metadata_log::MetadataLog;
     let folder = tempfile::tempdir().unwrap();
     let os = Os::real();
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -247,7 +247,7 @@ fn snapshot_is_not_due_before_more_is_committed() {
 #[derive(Debug)]
 struct BusyClock(std::sync::atomic::AtomicI64);
 
-impl crate::os::Clock for BusyClock {
+impl klog_os::Clock for BusyClock {
     fn now(&self) -> Millis {
         Millis(self.0.fetch_add(1, std::sync::atomic::Ordering::Relaxed))
     }
@@ -255,8 +255,8 @@ impl crate::os::Clock for BusyClock {
 
 #[test]
 fn time_index_has_the_timestamp_of_the_record() {
-    use crate::base::LeaderEpoch;
-    use crate::quorum::metadata_log::MetadataLog;
+    use klog_base::LeaderEpoch;
+    use crate::metadata_log::MetadataLog;
     let folder = tempfile::tempdir().unwrap();
     let os = Os { clock: Arc::new(BusyClock(1000.into())), ..Os::real() };
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -308,7 +308,7 @@ fn only_a_kafka_that_can_read_them_gets_changeable_voters() {
 /// As after a takeover from ZooKeeper: a batch has at most 10,000 records.
 #[test]
 fn large_cluster_begins_with_all_its_records() {
-    use crate::meta::records::topics::TopicRecord;
+    use klog_meta::records::topics::TopicRecord;
     let home = tempfile::tempdir().unwrap();
     let topic = |number: u32| {
         let mut id = [1; 16];
@@ -321,7 +321,7 @@ fn large_cluster_begins_with_all_its_records() {
         let store = start(home.path()).1.unwrap();
         let image = store.image();
         assert_eq!((image.topics().len(), image.has_transaction()), (25_000, false));
-        assert!(image.features().contains_key(crate::meta::METADATA_VERSION_FEATURE));
+        assert!(image.features().contains_key(klog_meta::METADATA_VERSION_FEATURE));
         store.stop();
     }
 }

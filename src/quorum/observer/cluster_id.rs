@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::net::ConnectionSettings;
-use crate::quorum::survey::ask;
+use klog_net::ConnectionSettings;
+use crate::survey::ask;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 

@@ -6,18 +6,18 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::base::ErrorCode;
-use crate::net::{ConnectionError, ConnectionSettings, Link};
-use crate::quorum::published::Leader;
-use crate::wire::Request;
-use crate::wire::allocate_producer_ids::AllocateProducerIdsRequest;
-use crate::wire::alter_partition::AlterPartitionRequest;
-use crate::wire::assign_replicas_to_dirs::AssignReplicasToDirsRequest;
-use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
-use crate::wire::broker_registration::BrokerRegistrationRequest;
-use crate::wire::controller_registration::ControllerRegistrationRequest;
-use crate::wire::create_topics::CreateTopicsRequest;
-use crate::wire::envelope::EnvelopeRequest;
+use klog_base::ErrorCode;
+use klog_net::{ConnectionError, ConnectionSettings, Link};
+use crate::published::Leader;
+use klog_wire::Request;
+use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
+use klog_wire::alter_partition::AlterPartitionRequest;
+use klog_wire::assign_replicas_to_dirs::AssignReplicasToDirsRequest;
+use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
+use klog_wire::broker_registration::BrokerRegistrationRequest;
+use klog_wire::controller_registration::ControllerRegistrationRequest;
+use klog_wire::create_topics::CreateTopicsRequest;
+use klog_wire::envelope::EnvelopeRequest;
 
 /// The longest wait for news of the leader before the next attempt.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
@@ -82,7 +82,7 @@ pub struct ControllerLink {
 }
 
 impl ControllerLink {
-    pub(in crate::quorum) fn new(
+    pub(crate) fn new(
         leader: watch::Receiver<Option<Leader>>,
         settings: ConnectionSettings,
     ) -> ControllerLink {

@@ -7,18 +7,18 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 
 use super::ObserverSettings;
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::config::Listener;
-use crate::meta::Image;
-use crate::quorum::peers::PeerEvent;
-use crate::quorum::published::Published;
-use crate::quorum::replay::{apply_batch, summarize};
-use crate::quorum::{QuorumSettings, StartError, TWIN, snapshot};
-use crate::raft::{
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_config::Listener;
+use klog_meta::Image;
+use crate::peers::PeerEvent;
+use crate::published::Published;
+use crate::replay::{apply_batch, summarize};
+use crate::{QuorumSettings, StartError, TWIN, snapshot};
+use klog_raft::{
     Address, AppendedBatch, Effect, Failure, Input, Raft, Request, RequestId, Response, Stored,
 };
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, split_fetched};
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, split_fetched};
 
 /// Failures in a row that are worth a warning; an election costs fewer.
 const MANY_FAILURES: u32 = 100;

@@ -1,9 +1,9 @@
 use super::*;
-use crate::base::{BrokerId, TopicId};
-use crate::meta::MetadataRecord;
-use crate::meta::records::topics::TopicRecord;
-use crate::raft::{Body, Fetched, LogEnd};
-use crate::record::{BatchBuilder, BatchOptions};
+use klog_base::{BrokerId, TopicId};
+use klog_meta::MetadataRecord;
+use klog_meta::records::topics::TopicRecord;
+use klog_raft::{Body, Fetched, LogEnd};
+use klog_record::{BatchBuilder, BatchOptions};
 
 /// An observer of the controllers at the hosts a and b. Node 0 at a leads.
 struct Node {
@@ -17,7 +17,7 @@ impl Node {
     fn with_uncommitted_records() -> Node {
         let settings = ObserverSettings {
             probes_machines: false,
-            os: crate::os::Os::real(),
+            os: klog_os::Os::real(),
             node: BrokerId::new(7),
             directory_id: TopicId::ZERO,
             cluster_id: None,

@@ -19,11 +19,11 @@ use super::peers::{PeerEvent, Peers};
 use super::published::Published;
 use super::start_error::end_process;
 use super::{MetadataStore, StartError, Status, Submitted};
-use crate::base::{BrokerId, TopicId, millis};
-use crate::meta::Command;
-use crate::net::ConnectionSettings;
-use crate::os::{Os, steady_ms};
-use crate::raft::QuorumIdentity;
+use klog_base::{BrokerId, TopicId, millis};
+use klog_meta::Command;
+use klog_net::ConnectionSettings;
+use klog_os::{Os, steady_ms};
+use klog_raft::QuorumIdentity;
 use follower::Follower;
 
 #[derive(Clone, Debug)]

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::controller_link::{ControllerError, ControllerLink};
-use crate::base::{ErrorCode, TopicId};
-use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
-use crate::quorum::SubmitError;
-use crate::quorum::published::Published;
-use crate::wire::allocate_producer_ids::AllocateProducerIdsRequest;
-use crate::wire::create_topics::{
+use klog_base::{ErrorCode, TopicId};
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
+use crate::SubmitError;
+use crate::published::Published;
+use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
+use klog_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreatableTopicResult,
     CreateTopicsRequest,
 };

@@ -6,13 +6,13 @@ use super::{
     QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, listeners, node_endpoints, only,
     receiver,
 };
-use crate::base::{LeaderEpoch, Offset, TopicId};
-use crate::raft::{Body, LogEnd, ReplicaKey, Request, Response, Vote};
-use crate::wire::begin_quorum_epoch::{
+use klog_base::{LeaderEpoch, Offset, TopicId};
+use crate::{Body, LogEnd, ReplicaKey, Request, Response, Vote};
+use klog_wire::begin_quorum_epoch::{
     self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse,
 };
-use crate::wire::end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuorumEpochResponse};
-use crate::wire::vote::{self, VoteRequest, VoteResponse};
+use klog_wire::end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuorumEpochResponse};
+use klog_wire::vote::{self, VoteRequest, VoteResponse};
 
 impl QuorumApi for VoteRequest {
     fn cluster_id(&self) -> Option<&str> {

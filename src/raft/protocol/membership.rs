@@ -2,13 +2,13 @@
 //! and their responses do not name the leader.
 
 use super::{QuorumApi, QuorumIdentity, leader_id, listeners};
-use crate::base::LeaderEpoch;
-use crate::raft::{Body, ReplicaKey, Request, Response};
-use crate::record::control::Voter;
-use crate::wire::UnknownTags;
-use crate::wire::add_raft_voter::{self as add, AddRaftVoterRequest, AddRaftVoterResponse};
-use crate::wire::remove_raft_voter::{RemoveRaftVoterRequest, RemoveRaftVoterResponse};
-use crate::wire::update_raft_voter::{
+use klog_base::LeaderEpoch;
+use crate::{Body, ReplicaKey, Request, Response};
+use klog_record::control::Voter;
+use klog_wire::UnknownTags;
+use klog_wire::add_raft_voter::{self as add, AddRaftVoterRequest, AddRaftVoterResponse};
+use klog_wire::remove_raft_voter::{RemoveRaftVoterRequest, RemoveRaftVoterResponse};
+use klog_wire::update_raft_voter::{
     self as update, UpdateRaftVoterRequest, UpdateRaftVoterResponse,
 };
 

@@ -11,8 +11,8 @@ use bytestring::ByteString;
 
 use super::messages::{Body, NodeId, Request, Response};
 use super::voters::{ReplicaKey, address};
-use crate::base::{ErrorCode, LeaderEpoch, TopicId};
-use crate::wire;
+use klog_base::{ErrorCode, LeaderEpoch, TopicId};
+use klog_wire as wire;
 
 /// The topic of the metadata log, which has one partition.
 const TOPIC: &str = "__cluster_metadata";

@@ -1,16 +1,16 @@
 //! Fetch and FetchSnapshot of the metadata log.
 
 use super::{QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, node_endpoints, only};
-use crate::base::{LeaderEpoch, Offset, TopicId};
-use crate::raft::{
+use klog_base::{LeaderEpoch, Offset, TopicId};
+use crate::{
     Body, Chunk, ErrorCode, Fetch, FetchSnapshot, Fetched, LogEnd, ReplicaKey, Request, Response,
 };
-use crate::wire::Records;
-use crate::wire::fetch::{
+use klog_wire::Records;
+use klog_wire::fetch::{
     self, FetchPartition, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse,
     LeaderIdAndEpoch, PartitionData, ReplicaState,
 };
-use crate::wire::fetch_snapshot::{self as snapshot, FetchSnapshotRequest, FetchSnapshotResponse};
+use klog_wire::fetch_snapshot::{self as snapshot, FetchSnapshotRequest, FetchSnapshotResponse};
 
 fn log_end(epoch: i32, offset: i64) -> Option<LogEnd> {
     let (epoch, offset) = (LeaderEpoch::from_wire(epoch)?, Offset::from_wire(offset)?);

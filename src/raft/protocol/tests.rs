@@ -1,17 +1,17 @@
 use bytes::Bytes;
 
 use super::*;
-use crate::base::Offset;
-use crate::raft::{Chunk, Endpoints, Fetch, FetchSnapshot, Fetched, LogEnd, Vote};
-use crate::record::control::Voter;
-use crate::wire::add_raft_voter::AddRaftVoterRequest;
-use crate::wire::begin_quorum_epoch::BeginQuorumEpochRequest;
-use crate::wire::end_quorum_epoch::EndQuorumEpochRequest;
-use crate::wire::fetch::FetchRequest;
-use crate::wire::fetch_snapshot::FetchSnapshotRequest;
-use crate::wire::remove_raft_voter::RemoveRaftVoterRequest;
-use crate::wire::update_raft_voter::UpdateRaftVoterRequest;
-use crate::wire::vote::VoteRequest;
+use klog_base::Offset;
+use crate::{Chunk, Endpoints, Fetch, FetchSnapshot, Fetched, LogEnd, Vote};
+use klog_record::control::Voter;
+use klog_wire::add_raft_voter::AddRaftVoterRequest;
+use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;
+use klog_wire::end_quorum_epoch::EndQuorumEpochRequest;
+use klog_wire::fetch::FetchRequest;
+use klog_wire::fetch_snapshot::FetchSnapshotRequest;
+use klog_wire::remove_raft_voter::RemoveRaftVoterRequest;
+use klog_wire::update_raft_voter::UpdateRaftVoterRequest;
+use klog_wire::vote::VoteRequest;
 
 fn identity() -> QuorumIdentity {
     QuorumIdentity { cluster_id: "cluster".into(), listener: "CONTROLLER".to_owned() }
@@ -33,7 +33,7 @@ fn end() -> LogEnd {
 fn assert_survives<R: QuorumApi>(request: Request, body: Body) {
     let encoded = R::encode_quorum_request(&request, &identity()).expect("its API");
     let version = R::API.versions.max;
-    let mut frame = crate::wire::Encoder::default();
+    let mut frame = klog_wire::Encoder::default();
     encoded.encode(version, &mut frame).unwrap();
     let decoded = R::decode(version, frame.into_bytes().expect("no placeholders")).unwrap();
     assert_eq!(decoded.decode_quorum_request(&identity()), Some(request.clone()));

@@ -1,8 +1,8 @@
 //! The errors of the REST API, with Confluent's codes.
 
-use crate::registry::imports::Unresolved;
-use crate::registry::{Level, Mode};
-use crate::schema::InvalidSchema;
+use crate::imports::Unresolved;
+use crate::{Level, Mode};
+use klog_schema::InvalidSchema;
 
 /// Why a request fails.
 #[derive(Debug, thiserror::Error)]

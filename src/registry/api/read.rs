@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 
 use super::call::{Call, decoded};
 use super::{ApiError, Body, Outcome};
-use crate::auth::Operation::Describe;
-use crate::registry::imports::{context_of, qualified};
-use crate::registry::state::Version;
+use klog_auth::Operation::Describe;
+use crate::imports::{context_of, qualified};
+use crate::state::Version;
 
 type Answer = Result<Outcome, ApiError>;
 

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 
 use super::call::Call;
 use super::{ApiError, Outcome};
-use crate::auth::Operation::{AlterConfigs, Describe, Write};
-use crate::registry::imports::{context_of, qualified};
-use crate::registry::records::{Change, VersionValue};
-use crate::registry::state::Version;
-use crate::registry::{Definition, Level, Mode};
-use crate::schema::limits::{MAX_IMPORTS, MAX_REASONS, MAX_SCHEMA_BYTES};
-use crate::schema::{InvalidSchema, Schema};
+use klog_auth::Operation::{AlterConfigs, Describe, Write};
+use crate::imports::{context_of, qualified};
+use crate::records::{Change, VersionValue};
+use crate::state::Version;
+use crate::{Definition, Level, Mode};
+use klog_schema::limits::{MAX_IMPORTS, MAX_REASONS, MAX_SCHEMA_BYTES};
+use klog_schema::{InvalidSchema, Schema};
 
 #[derive(Deserialize)]
 struct Submitted {

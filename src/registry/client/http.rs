@@ -10,8 +10,8 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::settings::{Settings, parse_url};
-use crate::net::{HttpAnswer, HttpError, HttpRequest};
-use crate::schema::InvalidSchema;
+use klog_net::{HttpAnswer, HttpError, HttpRequest};
+use klog_schema::InvalidSchema;
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 const MAX_ANSWER_BYTES: usize = 64 << 20;

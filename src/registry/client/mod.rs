@@ -18,8 +18,8 @@ pub use self::settings::{Settings, SettingsError, is_property, is_supported, tls
 use self::http::Transport;
 use super::imports::{self, Unresolved, context_of};
 use super::{Definition, Level, Mode, Reference};
-use crate::schema::framing::SchemaId;
-use crate::schema::{Import, Schema};
+use klog_schema::framing::SchemaId;
+use klog_schema::{Import, Schema};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 

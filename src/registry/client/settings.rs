@@ -4,9 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
 
-use crate::auth::{SaslCredentials, SaslMechanism};
-use crate::base::Secret;
-use crate::net::{HttpUrl, OAuthUrl, Tls};
+use klog_auth::{SaslCredentials, SaslMechanism};
+use klog_base::Secret;
+use klog_net::{HttpUrl, OAuthUrl, Tls};
 
 const PREFIX: &str = "schema.registry.";
 

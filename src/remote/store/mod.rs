@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
 use super::RemoteError;
-use crate::config::{BucketUrl, RemoteConfig};
+use klog_config::{BucketUrl, RemoteConfig};
 
 /// No object of klog is larger.
 const MAX_OBJECT_BYTES: u64 = 1 << 30;

@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value};
 
-use crate::schema::json::{close, put};
+use crate::json::{close, put};
 
 const PRIMITIVES: [&str; 8] =
     ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];

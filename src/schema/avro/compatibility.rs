@@ -5,8 +5,8 @@ use std::collections::{HashMap, HashSet};
 use std::mem::discriminant;
 
 use super::types::{Name, Record, Type, TypeIndex, Types};
-use crate::schema::Incompatibility;
-use crate::schema::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
+use crate::Incompatibility;
+use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
 pub fn check(reader: &Types, writer: &Types) -> Vec<Incompatibility> {
     let mut check = Check {

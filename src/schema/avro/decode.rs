@@ -7,10 +7,10 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::logical::{BinaryForm, Decimal, TimeForm};
 use super::types::{Branch, Record, Type, TypeIndex, Types, kind};
-use crate::schema::Mismatch;
-use crate::schema::framing::{Guid, take_zigzag};
-use crate::schema::json::{close, put, put_string};
-use crate::schema::limits::{MAX_DECODED_BYTES, MAX_DEPTH};
+use crate::Mismatch;
+use crate::framing::{Guid, take_zigzag};
+use crate::json::{close, put, put_string};
+use crate::limits::{MAX_DECODED_BYTES, MAX_DEPTH};
 
 /// The JSON that any record may have, and the JSON for each of its bytes. Nulls and empty records
 /// take no bytes, so a few bytes could otherwise keep the decoder busy for seconds.

@@ -8,10 +8,10 @@ use num_bigint::Sign;
 
 use super::logical::{BinaryForm, Decimal, MAX_DIGITS, TimeForm};
 use super::types::{Branch, Field, Record, Type, TypeIndex, Types, kind};
-use crate::schema::Mismatch;
-use crate::schema::framing::{Guid, put_zigzag};
-use crate::schema::json::Json;
-use crate::schema::limits::MAX_DEPTH;
+use crate::Mismatch;
+use crate::framing::{Guid, put_zigzag};
+use crate::json::Json;
+use crate::limits::MAX_DEPTH;
 
 /// The values that the encoder may visit for any input, and for each of its bytes. Trying the
 /// branches of nested unions, and defaults within defaults, could otherwise take exponential time.

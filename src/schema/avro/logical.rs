@@ -7,7 +7,7 @@ use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 use num_bigint::{BigInt, Sign};
 
-use crate::schema::Mismatch;
+use crate::Mismatch;
 
 /// The digits of a decimal. Converting them takes quadratic time.
 pub const MAX_DIGITS: usize = 2500;

@@ -1,5 +1,5 @@
-use crate::schema::limits::MAX_DEPTH;
-use crate::schema::{Format, Import, InvalidSchema, Schema};
+use crate::limits::MAX_DEPTH;
+use crate::{Format, Import, InvalidSchema, Schema};
 
 fn avro(text: &str) -> Schema {
     Schema::parse(Format::Avro, text, &[]).unwrap_or_else(|error| panic!("{error}: {text}"))

@@ -9,8 +9,8 @@ use apache_avro::schema::{self as parsed, FixedSchema, InnerDecimalSchema, UuidS
 use serde_json::{Value, json};
 
 use super::logical::{BinaryForm, MAX_DIGITS, TimeForm, Unit};
-use crate::schema::limits::MAX_NAME_BYTES;
-use crate::schema::{Format, InvalidSchema};
+use crate::limits::MAX_NAME_BYTES;
+use crate::{Format, InvalidSchema};
 
 /// apache-avro refuses defaults that registries hold, and copies a type for each of its aliases.
 /// Under these keys both pass through it as plain properties.

@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::documents::Node;
 use super::keywords::{ALL_TYPES, has_assertions, types_of};
-use crate::schema::Incompatibility;
-use crate::schema::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
+use crate::Incompatibility;
+use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
 pub static ANYTHING: Value = Value::Bool(true);
 

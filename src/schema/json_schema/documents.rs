@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use crate::schema::InvalidSchema;
-use crate::schema::limits::MAX_DEPTH;
+use crate::InvalidSchema;
+use crate::limits::MAX_DEPTH;
 
 pub struct Documents {
     pub own: Value,

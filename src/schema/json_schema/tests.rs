@@ -1,5 +1,5 @@
-use crate::schema::limits::MAX_DEPTH;
-use crate::schema::{Format, Import, InvalidSchema, Schema};
+use crate::limits::MAX_DEPTH;
+use crate::{Format, Import, InvalidSchema, Schema};
 
 fn parse(text: &str, imports: &[Import]) -> Result<Schema, InvalidSchema> {
     Schema::parse(Format::Json, text, imports)

@@ -77,7 +77,7 @@ pub fn source(name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schema::{Format, Schema};
+    use crate::{Format, Schema};
 
     #[test]
     fn every_built_in_file_compiles() {

@@ -8,7 +8,7 @@ use prost_reflect::{
 };
 
 use super::print::type_name;
-use crate::schema::Incompatibility;
+use crate::Incompatibility;
 
 pub fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatibility> {
     let mut check = Check::default();

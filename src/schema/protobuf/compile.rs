@@ -10,8 +10,8 @@ use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
 use protox::file::{File, FileResolver, GoogleFileResolver};
 
 use super::built_in;
-use crate::schema::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
-use crate::schema::{Format, Import, InvalidSchema};
+use crate::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
+use crate::{Format, Import, InvalidSchema};
 
 /// The file name of the schema itself, as in Confluent's registry.
 const OWN_NAME: &str = "default";

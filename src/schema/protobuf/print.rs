@@ -9,7 +9,7 @@ use prost_reflect::{
     FileDescriptor, Kind, MessageDescriptor, ServiceDescriptor, Syntax, Value,
 };
 
-use crate::schema::limits::MAX_DEPTH;
+use crate::limits::MAX_DEPTH;
 
 const MAX_FIELD_NUMBER: i64 = (1 << 29) - 1;
 

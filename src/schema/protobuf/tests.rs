@@ -1,4 +1,4 @@
-use crate::schema::{Format, Import, InvalidSchema, Schema};
+use crate::{Format, Import, InvalidSchema, Schema};
 
 fn protobuf(text: &str) -> Schema {
     Schema::parse(Format::Protobuf, text, &[]).unwrap_or_else(|error| panic!("{error}: {text}"))

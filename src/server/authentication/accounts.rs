@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use super::{SaslListeners, SaslSettings, TokenLogins};
-use crate::auth::{
+use klog_auth::{
     Accounts, DEFAULT_ITERATIONS, DelegationOwner, SaslMechanism, ScramCredential, TokenFault,
     TokenOwner,
 };
-use crate::base::Secret;
-use crate::meta::Image;
-use crate::net::ListenerName;
-use crate::os::Os;
-use crate::quorum::MetadataStore;
-use crate::server::Server;
+use klog_base::Secret;
+use klog_meta::Image;
+use klog_net::ListenerName;
+use klog_os::Os;
+use klog_quorum::MetadataStore;
+use crate::Server;
 
 /// The accounts of a listener for PLAIN, and those in the metadata for SCRAM.
 pub struct BrokerAccounts {

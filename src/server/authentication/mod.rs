@@ -24,15 +24,15 @@ pub use self::settings::{SaslListeners, SaslSettings, mechanism, sasl_listeners}
 pub use self::token_logins::TokenLogins;
 
 use super::reply::{Answer, frame};
-use crate::auth::{
+use klog_auth::{
     Accounts, LoginRefused, Principal, SaslMechanism, SaslServer, ServerToken, TokenFault,
 };
-use crate::base::{Cursor, ErrorCode};
-use crate::os::Chunk;
-use crate::wire::api_versions::ApiVersionsRequest;
-use crate::wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
-use crate::wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
-use crate::wire::{
+use klog_base::{Cursor, ErrorCode};
+use klog_os::Chunk;
+use klog_wire::api_versions::ApiVersionsRequest;
+use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use klog_wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
+use klog_wire::{
     DecodeError, EncodeError, Request, RequestHeader, SecretBytes, decode_client_id,
 };
 

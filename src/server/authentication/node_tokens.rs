@@ -1,8 +1,8 @@
 //! The tokens with which this node logs in to other nodes.
 
-use crate::auth::parse_jaas;
-use crate::config::SecurityConfig;
-use crate::net::{OAuthSettings, OAuthTokens, OAuthUrl};
+use klog_auth::parse_jaas;
+use klog_config::SecurityConfig;
+use klog_net::{OAuthSettings, OAuthTokens, OAuthUrl};
 
 const JAAS: &str = "sasl.jaas.config";
 const URL: &str = "sasl.oauthbearer.token.endpoint.url";

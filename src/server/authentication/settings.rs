@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::token_issuer::TokenIssuer;
-use crate::auth::{JaasLogin, LoginModule, SaslMechanism, parse_jaas};
-use crate::base::Secret;
-use crate::config::{BrokerConfig, ConfigError, Listener, SecurityProtocol};
+use klog_auth::{JaasLogin, LoginModule, SaslMechanism, parse_jaas};
+use klog_base::Secret;
+use klog_config::{BrokerConfig, ConfigError, Listener, SecurityProtocol};
 
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const JAAS: &str = "sasl.jaas.config";
@@ -188,7 +188,7 @@ fn accounts(login: Option<JaasLogin>) -> Result<BTreeMap<String, Secret>, String
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::parse_properties;
+    use klog_config::parse_properties;
 
     const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule required";

@@ -1,13 +1,13 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::auth::{
+use klog_auth::{
     DelegationOwner, SaslClient, SaslCredentials, ScramCredential, TokenOwner,
     scram_salted_password, token_credential,
 };
-use crate::base::Secret;
-use crate::wire::metadata::MetadataRequest;
-use crate::wire::{Encoder, Piece, decode_response_header, encode_request_header};
+use klog_base::Secret;
+use klog_wire::metadata::MetadataRequest;
+use klog_wire::{Encoder, Piece, decode_response_header, encode_request_header};
 
 /// The HMAC of alice's delegation token.
 const HMAC: &[u8] = b"hmac";

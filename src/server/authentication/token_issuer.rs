@@ -9,10 +9,10 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
-use crate::auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
-use crate::base::Millis;
-use crate::config::SecurityConfig;
-use crate::net::{KeysError, OAuthUrl, Tls, read_keys, tls_of_issuer};
+use klog_auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
+use klog_base::Millis;
+use klog_config::SecurityConfig;
+use klog_net::{KeysError, OAuthUrl, Tls, read_keys, tls_of_issuer};
 
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const ISSUER: &str = "sasl.oauthbearer.expected.issuer";
@@ -195,7 +195,7 @@ mod tests {
     use tempfile::NamedTempFile;
 
     use super::*;
-    use crate::config::{BrokerConfig, parse_properties};
+    use klog_config::{BrokerConfig, parse_properties};
 
     fn issuer(lines: &str) -> Result<TokenIssuer, String> {
         let loaded = BrokerConfig::load(&parse_properties(lines)).unwrap();

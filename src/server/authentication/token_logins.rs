@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use bytestring::ByteString;
 use parking_lot::Mutex;
 
-use crate::auth::{
+use klog_auth::{
     DelegationOwner, Principal, SaslMechanism, ScramCredential, token_credential, token_hmac,
 };
-use crate::base::{Millis, Secret, millis};
-use crate::meta::{Image, is_token_expired};
+use klog_base::{Millis, Secret, millis};
+use klog_meta::{Image, is_token_expired};
 
 /// With fewer credentials, none is removed.
 const MIN_KEPT: usize = 1000;

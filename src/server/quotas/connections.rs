@@ -9,11 +9,11 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::{ClientQuotas, SWEEP_AT};
-use crate::base::millis;
-use crate::config::BrokerConfig;
-use crate::net::ListenerName;
-use crate::os::steady_ms;
-use crate::quota::{QuotaKey, SampledRate, Windows};
+use klog_base::millis;
+use klog_config::BrokerConfig;
+use klog_net::ListenerName;
+use klog_os::steady_ms;
+use klog_quota::{QuotaKey, SampledRate, Windows};
 
 /// The decision about a new connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -116,7 +116,7 @@ impl ConnectionRates {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::quotas::image_with;
+    use crate::quotas::image_with;
 
     const IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 0, 0, 7));
 

@@ -2,11 +2,11 @@
 //! pauses the client.
 
 use super::{ClientQuotas, Throttle};
-use crate::os::Chunk;
-use crate::wire::create_partitions::CreatePartitionsRequest;
-use crate::wire::create_topics::CreateTopicsRequest;
-use crate::wire::delete_topics::DeleteTopicsRequest;
-use crate::wire::{Api, Request as _};
+use klog_os::Chunk;
+use klog_wire::create_partitions::CreatePartitionsRequest;
+use klog_wire::create_topics::CreateTopicsRequest;
+use klog_wire::delete_topics::DeleteTopicsRequest;
+use klog_wire::{Api, Request as _};
 
 /// The requests with a quota at the controller. Their responses begin with `throttle_time_ms`.
 const MEASURED: [Api; 3] =
@@ -40,8 +40,8 @@ fn throttle_time(api: &Api, version: i16, response: &[u8]) -> Option<i32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::reply::frame;
-    use crate::wire::create_topics::CreateTopicsResponse;
+    use crate::reply::frame;
+    use klog_wire::create_topics::CreateTopicsResponse;
 
     #[test]
     fn pause_is_read_from_plain_and_flexible_responses() {

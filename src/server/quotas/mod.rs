@@ -23,11 +23,11 @@ pub use self::connections::{Admission, ConnectionRates};
 pub use self::request::RequestQuota;
 pub use self::throttle::{Throttle, time_polls};
 
-use crate::base::Counter;
-use crate::config::BrokerConfig;
-use crate::meta::Image;
-use crate::os::steady_ms;
-use crate::quota::{QuotaKey, QuotaLimits, SampledRate, TokenBucket, Windows};
+use klog_base::Counter;
+use klog_config::BrokerConfig;
+use klog_meta::Image;
+use klog_os::steady_ms;
+use klog_quota::{QuotaKey, QuotaLimits, SampledRate, TokenBucket, Windows};
 
 /// With this many clients, those that have used nothing lately are forgotten.
 const SWEEP_AT: usize = 1024;
@@ -154,8 +154,8 @@ fn image_with(
     key: QuotaKey,
     value: f64,
 ) -> Arc<Image> {
-    use crate::meta::MetadataRecord;
-    use crate::meta::records::security::{ClientQuotaRecord, EntityData};
+    use klog_meta::MetadataRecord;
+    use klog_meta::records::security::{ClientQuotaRecord, EntityData};
 
     let entity_name = name.map(Into::into);
     let entity = EntityData { entity_type: entity_type.into(), entity_name, ..Default::default() };

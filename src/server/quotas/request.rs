@@ -8,14 +8,14 @@ use bytestring::ByteString;
 use parking_lot::Mutex;
 
 use super::{ClientQuotas, Throttle, Used};
-use crate::auth::Principal;
-use crate::os::steady_ms;
-use crate::quota::{QuotaKey, Windows};
-use crate::server::reply::Reply;
-use crate::wire::add_partitions_to_txn::AddPartitionsToTxnRequest;
-use crate::wire::produce::ProduceRequest;
-use crate::wire::write_txn_markers::WriteTxnMarkersRequest;
-use crate::wire::{Fields, Request as _};
+use klog_auth::Principal;
+use klog_os::steady_ms;
+use klog_quota::{QuotaKey, Windows};
+use crate::reply::Reply;
+use klog_wire::add_partitions_to_txn::AddPartitionsToTxnRequest;
+use klog_wire::produce::ProduceRequest;
+use klog_wire::write_txn_markers::WriteTxnMarkersRequest;
+use klog_wire::{Fields, Request as _};
 
 /// From this version on, AddPartitionsToTxn is for brokers.
 const BETWEEN_BROKERS_FROM: i16 = 4;
@@ -234,9 +234,9 @@ impl RequestQuota {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::BrokerConfig;
-    use crate::server::quotas::image_with;
-    use crate::wire::fetch::FetchResponse;
+    use klog_config::BrokerConfig;
+    use crate::quotas::image_with;
+    use klog_wire::fetch::FetchResponse;
 
     /// A client's first request, with one quota for each user.
     fn request(key: QuotaKey, limit: f64) -> Arc<RequestQuota> {

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 
 use super::ClientQuotas;
 use super::request::ClientLimits;
-use crate::base::millis;
-use crate::os::steady_ms;
+use klog_base::millis;
+use klog_os::steady_ms;
 
 /// A connection of a broker with quotas.
 #[derive(Debug, Default)]

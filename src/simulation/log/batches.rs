@@ -1,8 +1,8 @@
 //! Batches as producers send them, and as the log stores them.
 
-use crate::base::{LeaderEpoch, Millis, Offset};
-use crate::os::sim::Rng;
-use crate::record::{
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_os::sim::Rng;
+use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Checked, Codec, HEADER_LEN, Limits, Scratch,
     Stamp, validate_produced,
 };

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Millis, Offset};
-use crate::log::{Log, ReadError};
-use crate::record::{records, split_batches};
+use klog_base::{Millis, Offset};
+use klog_log::{Log, ReadError};
+use klog_record::{records, split_batches};
 use bytes::Bytes;
 
 use super::history::StoredBatch;

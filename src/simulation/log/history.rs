@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::record::Batch;
+use klog_record::Batch;
 use bytes::Bytes;
 
 /// A batch as the log stores it.

@@ -3,10 +3,10 @@
 
 use std::collections::VecDeque;
 
-use crate::base::{LeaderEpoch, Offset};
-use crate::log::AppendError;
-use crate::os::Clock as _;
-use crate::record::BatchProducer;
+use klog_base::{LeaderEpoch, Offset};
+use klog_log::AppendError;
+use klog_os::Clock as _;
+use klog_record::BatchProducer;
 use bytes::Bytes;
 
 use super::batches;

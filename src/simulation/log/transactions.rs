@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Millis, Offset};
-use crate::log::{AbortedTxn, AppendError, AppendInfo, EndTxn, Log, ReadError, Verification};
-use crate::os::Clock as _;
-use crate::record::control::ControlRecord;
-use crate::record::{BatchProducer, records};
+use klog_base::{Millis, Offset};
+use klog_log::{AbortedTxn, AppendError, AppendInfo, EndTxn, Log, ReadError, Verification};
+use klog_os::Clock as _;
+use klog_record::control::ControlRecord;
+use klog_record::{BatchProducer, records};
 
 use super::batches::{self, Produced};
 use super::history::StoredBatch;

@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
-use crate::base::{LeaderEpoch, Offset};
-use crate::log::{AppendError, Log, PartitionOffsets};
-use crate::os::Clock as _;
-use crate::os::sim::Latency;
-use crate::record::BatchProducer;
+use klog_base::{LeaderEpoch, Offset};
+use klog_log::{AppendError, Log, PartitionOffsets};
+use klog_os::Clock as _;
+use klog_os::sim::Latency;
+use klog_record::BatchProducer;
 
 use super::batches::{self, Produced};
 use super::history::StoredBatch;

@@ -4,16 +4,16 @@ use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::{LeaderEpoch, Millis, PartitionIndex, TopicId, TopicName, TopicPartition};
-use crate::config::TopicConfig;
-use crate::log::{
+use klog_base::{LeaderEpoch, Millis, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_config::TopicConfig;
+use klog_log::{
     AbortedTxn, FileCache, Log, LogDir, LogDirError, OpenError, ReadError, RecoveryReport,
     StorageError,
 };
-use crate::os::Clock as _;
-use crate::os::sim::{Faults, Rng, SimOs};
-use crate::simulation::report::Simulated;
-use crate::simulation::{Counts, Finding, Trace};
+use klog_os::Clock as _;
+use klog_os::sim::{Faults, Rng, SimOs};
+use crate::report::Simulated;
+use crate::{Counts, Finding, Trace};
 
 use super::history::History;
 use super::replica::Replicas;

@@ -1,9 +1,9 @@
 //! Faults at the moments when a node has just promised something, or has not finished a change. Each
 //! seed has a few combinations of a moment and a fault, so that these meet often.
 
-use crate::os::sim::Rng;
-use crate::raft::{Body, Effect, Read, Request, Response};
-use crate::record::control::ControlRecord;
+use klog_os::sim::Rng;
+use klog_raft::{Body, Effect, Read, Request, Response};
+use klog_record::control::ControlRecord;
 
 use super::context::{Event, Shared};
 use super::node::Node;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::rc::Rc;
 
-use crate::base::{LeaderEpoch, Offset};
-use crate::raft::NodeId;
+use klog_base::{LeaderEpoch, Offset};
+use klog_raft::NodeId;
 
 use super::disk::{Batch, Log};
 

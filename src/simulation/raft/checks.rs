@@ -1,7 +1,7 @@
 //! Checks when a node promises something, and after each change of its log.
 
-use crate::base::Offset;
-use crate::raft::{ElectionState, Vote};
+use klog_base::Offset;
+use klog_raft::{ElectionState, Vote};
 
 use super::checker::Invariant::*;
 use super::context::Shared;

@@ -3,10 +3,10 @@
 
 use std::rc::Rc;
 
-use crate::base::{LeaderEpoch, Offset};
-use crate::os::sim::Rng;
-use crate::raft::{ElectionState, LogEnd, LogSummary, Stored, VoterHistory};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::{LeaderEpoch, Offset};
+use klog_os::sim::Rng;
+use klog_raft::{ElectionState, LogEnd, LogSummary, Stored, VoterHistory};
+use klog_record::control::{ControlRecord, Voter};
 
 /// A batch, as it was appended by a leader. Logs hold references, so equal records on two nodes are
 /// the same batch.

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset, TopicId};
-use crate::raft::{
+use klog_base::{ErrorCode, LeaderEpoch, Offset, TopicId};
+use klog_raft::{
     Address, Body, Caller, Effect, Failure, Input, NodeId, Raft, Read, Request, Response, Settings,
     Vote,
 };
-use crate::record::control::{ControlRecord, Voter};
+use klog_record::control::{ControlRecord, Voter};
 
 use super::ambushes::Moment;
 use super::checker::Invariant::*;

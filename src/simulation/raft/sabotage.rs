@@ -1,8 +1,8 @@
 //! The faults of the negative controls. Each is put between the state machine and its caller.
 
-use crate::base::Offset;
-use crate::raft::{Body, Effect, Input, ReplicaKey, Request, Response, Role, Vote};
-use crate::record::control::{ControlRecord, Voter};
+use klog_base::Offset;
+use klog_raft::{Body, Effect, Input, ReplicaKey, Request, Response, Role, Vote};
+use klog_record::control::{ControlRecord, Voter};
 
 use super::context::Shared;
 use super::node::{Node, Process};

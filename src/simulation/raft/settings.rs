@@ -1,8 +1,8 @@
 //! The settings of a run, and the protections that it may lack.
 
-use crate::os::sim::Rng;
-use crate::raft::NodeId;
-use crate::simulation::Quality;
+use klog_os::sim::Rng;
+use klog_raft::NodeId;
+use crate::Quality;
 
 use super::ambushes::Ambush;
 
@@ -55,7 +55,7 @@ pub struct Settings {
     pub notices_crashes: bool,
     pub snapshots: bool,
     pub election_timeout_ms: i64,
-    /// See [`crate::raft::Settings::unreachable_wait_ms`].
+    /// See [`klog_raft::Settings::unreachable_wait_ms`].
     pub unreachable_wait_ms: i64,
     /// The number of batches in a response.
     pub fetch_max_batches: i32,

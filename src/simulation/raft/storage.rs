@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::raft::{
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_raft::{
     AppendedBatch, Body, Chunk, Fetched, Input, LogEnd, Read, Response, Role, Vote, VoterSet,
 };
-use crate::record::control::ControlRecord;
+use klog_record::control::ControlRecord;
 use bytes::Bytes;
 
 use super::context::Shared;

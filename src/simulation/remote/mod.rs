@@ -10,5 +10,5 @@ mod replica;
 mod store;
 mod world;
 
-pub use crate::remote::Sabotage;
+pub use klog_remote::Sabotage;
 pub use world::World;

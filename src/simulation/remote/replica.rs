@@ -8,12 +8,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::task::Poll;
 
-use crate::base::{LeaderEpoch, Millis, Offset, TopicPartition};
-use crate::config::{TopicConfig, TopicTiering};
-use crate::log::{FileCache, Log, RecoveryStart};
-use crate::os::Os;
-use crate::os::sim::SimOs;
-use crate::remote::{
+use klog_base::{LeaderEpoch, Millis, Offset, TopicPartition};
+use klog_config::{TopicConfig, TopicTiering};
+use klog_log::{FileCache, Log, RecoveryStart};
+use klog_os::Os;
+use klog_os::sim::SimOs;
+use klog_remote::{
     Archive, ArchiveRules, LocalLog, Manifest, Pages, RemoteError, RemoteFolder, Retention,
     write_segment,
 };

@@ -9,8 +9,8 @@ use std::task::{Poll, Waker};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use crate::config::BucketUrl;
-use crate::remote::{Condition, Listing, Object, Pending, RemoteError, Store, Version};
+use klog_config::BucketUrl;
+use klog_remote::{Condition, Listing, Object, Pending, RemoteError, Store, Version};
 
 pub type Objects = BTreeMap<String, Bytes>;
 

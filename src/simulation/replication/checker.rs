@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::Offset;
-use crate::log::Log;
-use crate::record::{Batch, records, split_batches};
-use crate::replica::Replica;
+use klog_base::Offset;
+use klog_log::Log;
+use klog_record::{Batch, records, split_batches};
+use klog_replica::Replica;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Invariant {

@@ -1,7 +1,7 @@
 //! An elected replica compares its log with the others, one request at a time.
 
-use crate::base::ErrorCode;
-use crate::replica::{Compared, FetchPosition, LeaderData, Replica};
+use klog_base::ErrorCode;
+use klog_replica::{Compared, FetchPosition, LeaderData, Replica};
 
 use super::follower::read;
 use super::world::World;

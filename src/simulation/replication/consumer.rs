@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::Offset;
-use crate::log::AbortedTxn;
-use crate::record::control::ControlRecord;
-use crate::record::{Batch, records, split_batches};
+use klog_base::Offset;
+use klog_log::AbortedTxn;
+use klog_record::control::ControlRecord;
+use klog_record::{Batch, records, split_batches};
 
 use super::checker::Invariant;
 use super::context::{Context, TxnDecision};

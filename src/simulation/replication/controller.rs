@@ -1,15 +1,15 @@
-//! The active controller: it passes requests to `klog::meta`, as `src/broker/controller` does. Its
+//! The active controller: it passes requests to `klog_meta`, as `klog_controller` does. Its
 //! decisions are committed at once; the quorum has a simulation of its own.
 
-use crate::meta::records::topics::{PartitionChangeRecord, PartitionRecord};
-use crate::meta::{ClusterAnswer, ClusterCommand, Image, Joining, MetadataRecord, Sessions};
-use crate::replica::{IsrAnswer, IsrChange};
-use crate::wire::alter_partition::{AlterPartitionRequest, request};
-use crate::wire::alter_partition_reassignments::{
+use klog_meta::records::topics::{PartitionChangeRecord, PartitionRecord};
+use klog_meta::{ClusterAnswer, ClusterCommand, Image, Joining, MetadataRecord, Sessions};
+use klog_replica::{IsrAnswer, IsrChange};
+use klog_wire::alter_partition::{AlterPartitionRequest, request};
+use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
-use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
-use crate::wire::elect_leaders::ElectLeadersRequest;
+use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
+use klog_wire::elect_leaders::ElectLeadersRequest;
 
 use super::machine::{TOPIC_ID, partition};
 use super::metadata::Metadata;

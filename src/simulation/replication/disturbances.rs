@@ -1,6 +1,6 @@
 //! Faults in the cluster, and the actions of an operator.
 
-use crate::simulation::Quality;
+use crate::Quality;
 
 use super::messages::{CONTROLLER, Event};
 use super::world::World;

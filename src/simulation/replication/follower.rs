@@ -1,8 +1,8 @@
 //! A follower's side: it fetches, and applies the responses.
 
-use crate::base::{ErrorCode, Offset};
-use crate::log::LogSlice;
-use crate::replica::{Applied, FetchPosition, LeaderData, Role};
+use klog_base::{ErrorCode, Offset};
+use klog_log::LogSlice;
+use klog_replica::{Applied, FetchPosition, LeaderData, Role};
 use bytes::Bytes;
 
 use super::checker::{Invariant, Observed};

@@ -5,9 +5,9 @@ use super::context::{Context, TxnDecision};
 use super::messages::{Content, Fetch, Fetched, Produce, Produced, Response};
 use super::process::{Process, Wait};
 use super::settings::Sabotage;
-use crate::base::{ErrorCode, Offset};
-use crate::log::Verification;
-use crate::replica::{AppendError, Reader, Replica, ReplicaFetch};
+use klog_base::{ErrorCode, Offset};
+use klog_log::Verification;
+use klog_replica::{AppendError, Reader, Replica, ReplicaFetch};
 
 impl Process {
     pub fn produce(&mut self, produce: Produce, cx: &mut Context) {

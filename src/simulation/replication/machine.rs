@@ -5,11 +5,11 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::base::{Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
-use crate::log::file_names::REPLICATION_CHECKPOINT;
-use crate::log::{FileCache, LogDir, PartitionOffsets, read_offsets, write_offsets};
-use crate::os::sim::SimOs;
-use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
+use klog_base::{Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_log::file_names::REPLICATION_CHECKPOINT;
+use klog_log::{FileCache, LogDir, PartitionOffsets, read_offsets, write_offsets};
+use klog_os::sim::SimOs;
+use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 use super::context::Context;
 use super::messages::{CONTROLLER, Event, ToController};

@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use crate::base::{ErrorCode, LeaderEpoch, Offset};
-use crate::log::{EndTxn, LogSlice};
-use crate::record::{Batch, Checked};
-use crate::replica::{FetchPosition, IsrAnswer, IsrChange};
-use crate::wire::broker_heartbeat::BrokerHeartbeatRequest;
+use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_log::{EndTxn, LogSlice};
+use klog_record::{Batch, Checked};
+use klog_replica::{FetchPosition, IsrAnswer, IsrChange};
+use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 use super::metadata::Metadata;
 

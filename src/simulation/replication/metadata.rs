@@ -1,11 +1,11 @@
 //! The metadata of the simulated cluster: its first records, and the view that brokers get.
 
-use crate::base::TopicId;
-use crate::meta::records::cluster::{ConfigRecord, FeatureLevelRecord};
-use crate::meta::records::nodes::RegisterBrokerRecord;
-use crate::meta::records::topics::{PartitionRecord, TopicRecord};
-use crate::meta::{BROKER_FEATURES, FEATURES, Image, MetadataRecord};
-use crate::replica::Assignment;
+use klog_base::TopicId;
+use klog_meta::records::cluster::{ConfigRecord, FeatureLevelRecord};
+use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_meta::records::topics::{PartitionRecord, TopicRecord};
+use klog_meta::{BROKER_FEATURES, FEATURES, Image, MetadataRecord};
+use klog_replica::Assignment;
 
 use super::machine::{TOPIC_ID, partition};
 

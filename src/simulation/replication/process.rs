@@ -4,12 +4,12 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::base::{ErrorCode, Offset};
-use crate::config::TopicConfig;
-use crate::log::{CleanLimits, LogDir, OpenError};
-use crate::os::Os;
-use crate::record::Batch;
-use crate::replica::{Assignment, Comparison, IsrChange, Replica, Transition};
+use klog_base::{ErrorCode, Offset};
+use klog_config::TopicConfig;
+use klog_log::{CleanLimits, LogDir, OpenError};
+use klog_os::Os;
+use klog_record::Batch;
+use klog_replica::{Assignment, Comparison, IsrChange, Replica, Transition};
 
 use super::checker::Observed;
 use super::context::Context;

@@ -3,10 +3,10 @@
 
 use std::collections::VecDeque;
 
-use crate::base::{ErrorCode, Millis};
-use crate::log::EndTxn;
-use crate::meta::records::topics::PartitionRecord;
-use crate::record::{Batch, BatchBuilder, BatchOptions, BatchProducer, Checked};
+use klog_base::{ErrorCode, Millis};
+use klog_log::EndTxn;
+use klog_meta::records::topics::PartitionRecord;
+use klog_record::{Batch, BatchBuilder, BatchOptions, BatchProducer, Checked};
 
 use super::checker::Invariant;
 use super::context::{Context, TxnDecision};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::config::TopicConfig;
-use crate::os::sim::Rng;
+use klog_config::TopicConfig;
+use klog_os::sim::Rng;
 
 /// A protection that a negative control switches off. Only tests do that.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -9,7 +9,7 @@ const ALLOCATES: [&str; 3] = ["rust_alloc", "rust_alloc_zeroed", "rust_realloc"]
 /// A system call only under valgrind. Otherwise the vDSO answers it inside the process.
 const CLOCK: &str = "clock_gettime";
 /// The broker's background work, which runs ten times a second.
-const TICK: &str = "klog::partition::upkeep::flush";
+const TICK: &str = "klog_partition::upkeep::flush";
 
 /// The counters of all threads over a period.
 #[derive(Clone, Debug, Default, PartialEq)]

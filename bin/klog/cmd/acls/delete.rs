@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use klog::auth::Acl;
+use klog_auth::Acl;
 
 use super::rule::{Listed, RuleArgs};
 use crate::admin_args::{Common, Destroy, admin};

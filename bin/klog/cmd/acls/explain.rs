@@ -3,11 +3,11 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use klog::auth::{
+use klog_auth::{
     AclFilter, AclIndex, Client, Operation, PatternFilter, PatternType, Permission, Principal,
     Verdict,
 };
-use klog::client::{Admin, ConfigResource};
+use klog_client::{Admin, ConfigResource};
 use serde::Serialize;
 
 use super::rule::{Target, operation, principal, target};
@@ -92,7 +92,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     rows.push(Explained {
         principal: args.principal.to_string(),
         operation: args.operation.word(),
-        resource: klog::auth::target(*resource, *pattern, name),
+        resource: klog_auth::target(*resource, *pattern, name),
         allowed,
         rule,
     })?;

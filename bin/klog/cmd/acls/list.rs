@@ -1,6 +1,6 @@
 //! `klog acls list`
 
-use klog::auth::{AclFilter, PatternFilter, Principal};
+use klog_auth::{AclFilter, PatternFilter, Principal};
 
 use super::rule::{Listed, Target, principal, target};
 use crate::admin_args::{Common, admin};

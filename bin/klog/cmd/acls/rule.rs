@@ -1,6 +1,6 @@
 //! How ACLs look on the command line and in lists.
 
-use klog::auth::{
+use klog_auth::{
     Acl, AclFilter, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternFilter, PatternType,
     Permission, Principal, ResourceType, WILDCARD,
 };

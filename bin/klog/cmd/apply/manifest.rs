@@ -5,11 +5,11 @@ use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::auth::{Acl, PatternType, Permission, WILDCARD};
-use klog::base::{TopicName, decode_text};
-use klog::client::ByteString;
-use klog::config::nearest;
-use klog::quota::{QuotaEntity, QuotaKey};
+use klog_auth::{Acl, PatternType, Permission, WILDCARD};
+use klog_base::{TopicName, decode_text};
+use klog_client::ByteString;
+use klog_config::nearest;
+use klog_quota::{QuotaEntity, QuotaKey};
 use regex::Regex;
 
 use super::yaml::{self, Entry, Place, Problem, Value};

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::client::Admin;
+use klog_client::Admin;
 use tokio::time::Instant;
 
 use self::manifest::Manifest;

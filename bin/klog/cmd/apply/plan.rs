@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::auth::{Acl, AclHost};
-use klog::base::TopicName;
-use klog::client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
-use klog::config::{BrokerConfig, nearest};
-use klog::quota::QuotaEntity;
+use klog_auth::{Acl, AclHost};
+use klog_base::TopicName;
+use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
+use klog_config::{BrokerConfig, nearest};
+use klog_quota::QuotaEntity;
 
 use super::manifest::{self, Manifest, Placed};
 use super::risk;

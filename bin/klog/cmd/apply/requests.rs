@@ -1,8 +1,8 @@
 //! Sends the steps of a plan to the cluster: first for validation, then for good.
 
-use klog::auth::{Acl, AclFilter, PatternFilter};
-use klog::client::{Admin, ClientError};
-use klog::config::{TOPIC_KEYS, UNUSED_TOPIC_KEYS, nearest};
+use klog_auth::{Acl, AclFilter, PatternFilter};
+use klog_client::{Admin, ClientError};
+use klog_config::{TOPIC_KEYS, UNUSED_TOPIC_KEYS, nearest};
 
 use super::plan::Plan;
 use super::step::{Action, Step};

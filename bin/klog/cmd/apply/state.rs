@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::auth::Acl;
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
-use klog::quota::QuotaEntity;
+use klog_auth::Acl;
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
+use klog_quota::QuotaEntity;
 
 use crate::connect::explain;
 use crate::survey::settings::{self, is_denied, is_secret};

@@ -3,15 +3,15 @@
 use std::fmt::Write as _;
 
 use clap::builder::styling::{AnsiColor, Style};
-use klog::auth::Acl;
-use klog::base::{TopicName, ms_text};
-use klog::client::{ConfigChange, ConfigResource, NewTopic};
-use klog::quota::QuotaEntity;
+use klog_auth::Acl;
+use klog_base::{TopicName, ms_text};
+use klog_client::{ConfigChange, ConfigResource, NewTopic};
+use klog_quota::QuotaEntity;
 use serde::Serialize;
 
 use super::yaml::Place;
 use crate::output::{ListFormat, Row, Rows, Stdout, or_dash};
-use crate::record::printable;
+use klog_base::{printable};
 
 /// One request to the cluster.
 pub enum Action {

@@ -1,8 +1,8 @@
 //! `klog cluster configs`
 
 use anyhow::Context as _;
-use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
-use klog::config::{BrokerConfig, nearest};
+use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
+use klog_config::{BrokerConfig, nearest};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -128,7 +128,7 @@ async fn list(
                 continue;
             }
             // Other brokers may have no documentation, or a longer one.
-            let mut keys = klog::config::BrokerConfig::own_keys();
+            let mut keys = klog_config::BrokerConfig::own_keys();
             let known = keys.find(|key| key.name == config.name).map(|key| key.doc.to_owned());
             rows.push(Config {
                 node,

@@ -1,6 +1,6 @@
 //! `klog cluster disks`
 
-use klog::client::LogDir;
+use klog_client::LogDir;
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{Admin, PartitionDescription, ReplicaMove};
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{Admin, PartitionDescription, ReplicaMove};
 use serde::Serialize;
 
 use crate::admin_args::{Common, Destroy, admin};

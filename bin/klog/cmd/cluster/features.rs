@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use klog::client::{Admin, FeatureDowngrade, FeatureUpdate, Features};
+use klog_client::{Admin, FeatureDowngrade, FeatureUpdate, Features};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use klog::base::quoted;
-use klog::log::LogDirError;
-use klog::os::Os;
-use klog::quorum::{Survivor, SurvivorError};
+use klog_base::quoted;
+use klog_log::LogDirError;
+use klog_os::Os;
+use klog_quorum::{Survivor, SurvivorError};
 use tokio::net::TcpStream;
 
 use crate::admin_args::Destroy;

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{
     Admin, BatchChecksum, ClientError, ConfigResource, Isolation, OffsetSpec, PartitionDescription,
     ReplicaBatches,
 };

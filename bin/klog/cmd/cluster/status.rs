@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use klog::client::{Client, QuorumDescription};
+use klog_client::{Client, QuorumDescription};
 use serde::Serialize;
 
 use crate::admin_args::{self, Common};

@@ -3,14 +3,14 @@
 use bytes::Bytes;
 use clap::ValueEnum;
 use clap::builder::NonEmptyStringValueParser;
-use klog::base::TopicName;
-use klog::client::{Assignor, Isolation, OffsetReset};
+use klog_base::TopicName;
+use klog_client::{Assignor, Isolation, OffsetReset};
 use regex::bytes::Regex;
 
 use crate::client_args::ClientArgs;
 use crate::exit::{Hint as _, usage};
 use crate::output::RecordFormat;
-use crate::record::Template;
+use klog_text::{Template};
 use crate::schemas::{DecodeArgs, RegistryArgs};
 use crate::values;
 

@@ -6,8 +6,8 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Instant;
 
-use klog::base::TopicName;
-use klog::client::{
+use klog_base::TopicName;
+use klog_client::{
     Admin, Client, ClientError, CommittedOffset, ConsumeError, ConsumedRecord, ConsumerConfig,
     GroupConsumer, GroupError, GroupEvent, StartAt,
 };

@@ -12,14 +12,15 @@ mod topics;
 
 use std::time::Duration;
 
-use klog::client::{Client, ClientConfig, ConsumerConfig, Role};
-use klog::registry::client::RegistryClient;
+use klog_client::{Client, ClientConfig, ConsumerConfig, Role};
+use klog_registry::client::RegistryClient;
 
 use crate::connect::{self, Properties};
 use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::RecordFormat;
-use crate::record::{Plain, Query};
+use klog_text::{Plain};
+use klog_query::{Query};
 use crate::schemas::Decoder;
 use crate::signals::Signals;
 
@@ -40,7 +41,7 @@ const MAX_POLL_RECORDS: usize = 20_000;
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     logging::start(log);
     let shown = logging::wants_progress(log);
-    klog::client::runtime()?.block_on(consume(args, shown))
+    klog_client::runtime()?.block_on(consume(args, shown))
 }
 
 async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use klog::base::Millis;
-use klog::client::{Admin, ConsumedRecord, Consumer, Isolation, OffsetSpec};
+use klog_base::Millis;
+use klog_client::{Admin, ConsumedRecord, Consumer, Isolation, OffsetSpec};
 
 use super::args::Args;
 use super::range::OffsetRange;

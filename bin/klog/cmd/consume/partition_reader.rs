@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::{Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, StartAt};
+use klog_base::TopicName;
+use klog_client::{Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, StartAt};
 
 use super::args::Args;
 use super::open_ranges::OpenRanges;

@@ -2,14 +2,16 @@
 
 use std::io::IsTerminal as _;
 
-use klog::base::shortened;
-use klog::client::ConsumedRecord;
-use klog::record::TimestampType;
+use klog_base::shortened;
+use klog_client::ConsumedRecord;
+use klog_record::TimestampType;
 
 use super::filter::Filter;
 use crate::exit::advise;
 use crate::output::{Stdout, count, is_narrow, local_time, message, note, table};
-use crate::record::{Plain, Query, QueryInput, RecordView, Template, printable, write_json};
+use klog_text::{Plain, RecordView, Template, write_json};
+use klog_query::{Query, QueryInput};
+use klog_base::{printable};
 use crate::schemas::{Decoder, is_framed};
 
 /// klog prints a table after this many rows, so that endless reading needs little memory.

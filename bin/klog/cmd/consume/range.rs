@@ -1,6 +1,6 @@
 //! Computes which offsets klog reads of a partition. Pure.
 
-use klog::client::OffsetReset;
+use klog_client::OffsetReset;
 
 use crate::values::{EndPosition, StartPosition};
 

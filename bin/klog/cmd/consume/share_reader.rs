@@ -4,8 +4,8 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{
     Acknowledgement, Admin, Client, ClientError, ConsumeError, OffsetSpec, ShareConfig,
     ShareConsumer, ShareRecord,
 };

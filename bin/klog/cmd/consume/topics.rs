@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use klog::base::{Millis, TopicName};
-use klog::client::{Admin, ConsumerConfig, OffsetReset, OffsetSpec, Subscription, TopicListing};
+use klog_base::{Millis, TopicName};
+use klog_client::{Admin, ConsumerConfig, OffsetReset, OffsetSpec, Subscription, TopicListing};
 
 use super::args::Args;
 use super::range::{OffsetRange, OutOfRange, PartitionOffsets, range};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use klog::auth::{Acl, AclHost, PatternType, Principal, ResourceType, WILDCARD};
-use klog::base::quoted;
+use klog_auth::{Acl, AclHost, PatternType, Principal, ResourceType, WILDCARD};
+use klog_base::quoted;
 
 use super::facts::Cluster;
 use super::finding::Findings;

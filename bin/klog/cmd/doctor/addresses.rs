@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use klog::base::with_causes;
-use klog::client::{ConnectionError, Security, SecurityError};
+use klog_base::with_causes;
+use klog_client::{ConnectionError, Security, SecurityError};
 
 use super::facts::Facts;
 use super::finding::Findings;

@@ -5,8 +5,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog::base::with_causes;
-use klog::client::{
+use klog_base::with_causes;
+use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
 };
 use serde_json::{Map, Value, json};

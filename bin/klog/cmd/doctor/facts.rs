@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klog::auth::Acl;
-use klog::base::{Millis, with_causes};
-use klog::client::{
+use klog_auth::Acl;
+use klog_base::{Millis, with_causes};
+use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
     OffsetSpec, OpenTransaction, Reassignment,
 };

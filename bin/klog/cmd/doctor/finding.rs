@@ -3,14 +3,14 @@
 use std::fmt::Write as _;
 
 use clap::builder::styling::{AnsiColor, Style};
-use klog::base::quoted;
+use klog_base::quoted;
 use serde::Serialize;
 use unicode_width::UnicodeWidthStr as _;
 
 use super::facts::{Facts, Obstacle};
 use crate::client_args::{ClientArgs, names_servers};
 use crate::output::{ListFormat, Row, Rows, Stdout};
-use crate::record::printable;
+use klog_base::{printable};
 
 /// A person sees so many findings of one check. More would hide the other checks.
 const SHOWN: usize = 3;

@@ -10,7 +10,7 @@ mod topics;
 
 use std::path::PathBuf;
 
-use klog::client::Role;
+use klog_client::Role;
 
 use self::facts::Facts;
 use self::finding::{Findings, Severity};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog::client::{ConfigEntry, ConfigSource, LogDir};
+use klog_client::{ConfigEntry, ConfigSource, LogDir};
 
 use super::facts::Cluster;
 use super::finding::Findings;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::quoted;
-use klog::client::{GroupState, Reassignment, TopicDescription};
+use klog_base::quoted;
+use klog_client::{GroupState, Reassignment, TopicDescription};
 
 use super::facts::{Cluster, EXPIRING_PERCENT};
 use super::finding::Findings;

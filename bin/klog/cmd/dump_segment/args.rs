@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use klog::base::TopicName;
-use klog::forensics::{PartitionDir, ReadAheadOptions};
-use klog::os::{Disk, Os};
+use klog_base::TopicName;
+use klog_forensics::{PartitionDir, ReadAheadOptions};
+use klog_os::{Disk, Os};
 use regex::bytes::Regex;
 
 use crate::bucket::BucketArgs;

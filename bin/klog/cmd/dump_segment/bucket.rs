@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use futures_util::{StreamExt as _, stream};
-use klog::config::BucketUrl;
-use klog::remote::catalog::FoundTopic;
-use klog::remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
+use klog_config::BucketUrl;
+use klog_remote::catalog::FoundTopic;
+use klog_remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
 use serde::Serialize;
 
 use super::{Args, batches, records, stats};

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use klog::base::quoted;
-use klog::forensics::Gap;
+use klog_base::quoted;
+use klog_forensics::Gap;
 
 use crate::exit::Hint as _;
 

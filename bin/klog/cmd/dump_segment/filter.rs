@@ -1,10 +1,10 @@
 //! Filters for batches and records.
 
-use klog::forensics::ScannedBatch;
+use klog_forensics::ScannedBatch;
 use regex::bytes::Regex;
 
 use super::Args;
-use crate::record::RecordView;
+use klog_text::{RecordView};
 use crate::values::{self, Span};
 
 #[derive(Clone, Debug)]

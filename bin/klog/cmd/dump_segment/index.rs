@@ -4,10 +4,10 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use klog::forensics::verify::{Options, bytes_to_verify, verify_indexes};
-use klog::forensics::{FileKind, Finding, IndexEntries, LogPath, PartitionDir};
-use klog::log::{IndexEntry, OffsetEntry, TimeEntry, TxnIndexEntry};
-use klog::os::{OpenMode, Os};
+use klog_forensics::verify::{Options, bytes_to_verify, verify_indexes};
+use klog_forensics::{FileKind, Finding, IndexEntries, LogPath, PartitionDir};
+use klog_log::{IndexEntry, OffsetEntry, TimeEntry, TxnIndexEntry};
+use klog_os::{OpenMode, Os};
 use serde::Serialize;
 
 use super::Args;

@@ -17,8 +17,8 @@ mod sources;
 mod stats;
 mod verify;
 
-use klog::forensics::LogPath;
-use klog::os::Os;
+use klog_forensics::LogPath;
+use klog_os::Os;
 
 use file_listing::FileListing;
 

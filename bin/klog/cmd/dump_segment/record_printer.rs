@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use klog::forensics::decode::{InternalTopic, Secrets, write_control};
-use klog::record::{AnyBatch, Record};
+use klog_forensics::decode::{InternalTopic, Secrets, write_control};
+use klog_record::{AnyBatch, Record};
 
 use crate::output::{ListFormat, Stdout, aligned, local_time};
-use crate::record::RecordView;
-use crate::record::json_out::{number, string, write_content, write_headers, write_place};
+use klog_text::{RecordView};
+use klog_text::json_out::{number, string, write_content, write_headers, write_place};
 use crate::schemas::Decoded;
 
 /// Topic and partition of a record.

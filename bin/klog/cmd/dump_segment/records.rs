@@ -3,13 +3,13 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use klog::forensics::decode::{InternalTopic, Secrets};
-use klog::forensics::{
+use klog_forensics::decode::{InternalTopic, Secrets};
+use klog_forensics::{
     BatchVisibility, FileKind, PartitionDir, ReadAheadOptions, ScanItem, ScannedBatch, SegmentFile,
     SegmentReader, Segments, StopAt, TxnOutcomeReader,
 };
-use klog::os::Disk;
-use klog::record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
+use klog_os::Disk;
+use klog_record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
 use tokio::runtime::Runtime;
 
 use super::args::Isolation;
@@ -21,7 +21,7 @@ use super::verify::threads;
 use super::{Args, follow};
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::Progress;
-use crate::record::RecordView;
+use klog_text::{RecordView};
 use crate::schemas::Decoder;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
@@ -48,7 +48,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
 
 /// With the runtime for its requests to the registry.
 fn decoder(args: &Args) -> anyhow::Result<(Decoder, Runtime)> {
-    let runtime = klog::client::runtime()?;
+    let runtime = klog_client::runtime()?;
     Ok((runtime.block_on(Decoder::new(&args.schemas, args.registry.client()?))?, runtime))
 }
 

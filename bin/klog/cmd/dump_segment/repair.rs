@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog::forensics::repair::{
+use klog_forensics::repair::{
     Options, RepairError, RepairedPartition, repair_in_place, repair_to,
 };
-use klog::os::Os;
+use klog_os::Os;
 use serde::Serialize;
 
 use super::Args;

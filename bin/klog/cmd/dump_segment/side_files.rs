@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog::base::TopicId;
-use klog::forensics::FileKind;
-use klog::log::{
+use klog_base::TopicId;
+use klog_forensics::FileKind;
+use klog_log::{
     Checkpoint, SnapshotEntry, read_epochs, read_offsets, snapshot_entries, topic_id_in,
 };
-use klog::os::{Disk, Os};
+use klog_os::{Disk, Os};
 use serde::Serialize;
 use serde_json::Value;
 

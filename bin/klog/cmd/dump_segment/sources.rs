@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use klog::forensics::{FileKind, LogPath, PartitionDir, Segments, partition_dirs};
-use klog::os::Disk;
+use klog_forensics::{FileKind, LogPath, PartitionDir, Segments, partition_dirs};
+use klog_os::Disk;
 
 use super::args::Filters;
 use crate::exit::{Hint as _, usage};

@@ -4,9 +4,9 @@ use std::num::NonZero;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::forensics::verify::{Options, bytes_to_verify, verify};
-use klog::forensics::{Finding, LogPath};
-use klog::os::Os;
+use klog_forensics::verify::{Options, bytes_to_verify, verify};
+use klog_forensics::{Finding, LogPath};
+use klog_os::Os;
 use serde::Serialize;
 
 use super::Args;

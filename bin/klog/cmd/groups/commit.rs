@@ -1,8 +1,8 @@
 //! Commits offsets for a group, clamped to the logs, and prints each change.
 
-use klog::base::ErrorCode;
-use klog::base::quoted;
-use klog::client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
+use klog_base::ErrorCode;
+use klog_base::quoted;
+use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 use serde::Serialize;
 
 use super::refusal;

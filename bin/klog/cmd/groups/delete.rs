@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::client::{Admin, GroupListing, GroupState};
+use klog_client::{Admin, GroupListing, GroupState};
 
 use super::change::GroupChange;
 use super::refusal;

@@ -1,8 +1,8 @@
 //! `klog groups delete-offsets`
 
-use klog::base::ErrorCode;
-use klog::base::quoted;
-use klog::client::ClientError;
+use klog_base::ErrorCode;
+use klog_base::quoted;
+use klog_client::ClientError;
 
 use super::change::GroupChange;
 use super::refusal;

@@ -1,6 +1,6 @@
 //! `klog groups describe`
 
-use klog::client::{Admin, GroupDescription};
+use klog_client::{Admin, GroupDescription};
 
 use super::{members, offsets, refusal, state};
 use crate::admin_args::{Common, client};

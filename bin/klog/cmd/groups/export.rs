@@ -1,6 +1,6 @@
 //! `klog groups export`
 
-use klog::client::Admin;
+use klog_client::Admin;
 
 use super::offset_line::OffsetLine;
 use super::refusal;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use klog::base::TopicName;
-use klog::client::{Admin, GroupOffsets};
+use klog_base::TopicName;
+use klog_client::{Admin, GroupOffsets};
 
 use super::commit::{self, LogEnds};
 use super::offset_line;

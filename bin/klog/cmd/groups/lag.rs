@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::client::{Admin, GroupOffsets, OffsetRange};
+use klog_client::{Admin, GroupOffsets, OffsetRange};
 
 use crate::cluster::{self, Partition};
 
@@ -25,7 +25,7 @@ pub async fn total_lags(admin: &Admin, groups: &[String]) -> anyhow::Result<BTre
     let (_, latest) = cluster::readable_ends(admin, &existing).await?;
     let mut lags = BTreeMap::new();
     for (group, offsets) in committed {
-        let lag = |(partition, committed): (&Partition, &klog::client::CommittedOffset)| {
+        let lag = |(partition, committed): (&Partition, &klog_client::CommittedOffset)| {
             let end = latest.get(partition)?.offset?;
             Some((end - committed.offset).max(0))
         };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog::client::{GroupDescription, GroupListing, GroupState, GroupType};
+use klog_client::{GroupDescription, GroupListing, GroupState, GroupType};
 use serde::Serialize;
 
 use super::lag::total_lags;

@@ -1,7 +1,7 @@
 //! `klog groups describe --members`
 
-use klog::base::quoted;
-use klog::client::{GroupDescription, GroupMember, MemberAssignment};
+use klog_base::quoted;
+use klog_client::{GroupDescription, GroupMember, MemberAssignment};
 use serde::Serialize;
 
 use crate::output::{ListFormat, Partitions, Row, Rows, in_short, note, or_dash};
@@ -51,7 +51,7 @@ impl Row for MemberRow {
 }
 
 fn assigned(share: &MemberAssignment) -> Vec<Partitions> {
-    let topic = |(topic, partitions): (&klog::base::TopicName, &Vec<i32>)| Partitions {
+    let topic = |(topic, partitions): (&klog_base::TopicName, &Vec<i32>)| Partitions {
         topic: topic.to_string(),
         partitions: partitions.clone(),
     };

@@ -4,12 +4,12 @@ use std::io::{BufRead as _, BufReader, Read};
 
 use anyhow::Context as _;
 use encoding_rs_io::DecodeReaderBytesBuilder;
-use klog::base::TopicName;
-use klog::client::{CommittedOffset, GroupOffsets};
+use klog_base::TopicName;
+use klog_client::{CommittedOffset, GroupOffsets};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::Hint as _;
-use crate::record::explain_json_error;
+use klog_text::{explain_json_error};
 use crate::values;
 
 /// Limit for a line. Brokers limit the metadata of an offset to 4 KiB by default.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::base::quoted;
-use klog::client::{
+use klog_base::quoted;
+use klog_client::{
     Admin, Client, CommittedOffset, GroupDescription, GroupMember, GroupOffsets, GroupType,
     OffsetRange,
 };

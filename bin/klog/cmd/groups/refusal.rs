@@ -1,13 +1,13 @@
 //! Errors for changes that a group does not allow.
 
-use klog::base::ErrorCode;
-use klog::base::quoted;
-use klog::base::shortened;
-use klog::client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
+use klog_base::ErrorCode;
+use klog_base::quoted;
+use klog_base::shortened;
+use klog_client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
 
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::record::printable;
+use klog_base::{printable};
 
 /// Members that a hint names.
 const NAMED: usize = 3;
@@ -52,7 +52,7 @@ fn members(group: &GroupDescription) -> String {
     if group.members.is_empty() {
         return "they are about to join".to_owned();
     }
-    let name = |member: &klog::client::GroupMember| {
+    let name = |member: &klog_client::GroupMember| {
         let name = member.instance_id.as_ref().unwrap_or(&member.client_id);
         format!("{} at {}", printable(shortened(name, 200).as_bytes()), member.host)
     };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use klog::client::{Admin, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
+use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 
 use super::commit::{self, LogEnds};
 use crate::admin_args::{Change, Common, admin};

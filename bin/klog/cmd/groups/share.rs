@@ -1,6 +1,6 @@
 //! The start offsets of share groups, which the commands treat as committed offsets.
 
-use klog::client::{Admin, ClientError, CommittedOffset, GroupOffsets, GroupType};
+use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, GroupType};
 
 use crate::connect::explain;
 use crate::exit::usage;

@@ -1,6 +1,6 @@
 //! `klog groups describe --state`
 
-use klog::client::GroupDescription;
+use klog_client::GroupDescription;
 use serde::Serialize;
 
 use crate::output::{ListFormat, Row, Rows, or_dash};

@@ -9,7 +9,7 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use klog::base::quoted;
+use klog_base::quoted;
 use serde::Serialize;
 
 use self::authority::Authority;
@@ -164,7 +164,7 @@ fn renewal(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<Str
     let read = |path: PathBuf| {
         let text = fs::read(&path).with_context(|| format!("cannot read {}", path.display()));
         let text = text.hint("--renew needs the folder that `klog init` has written")?;
-        let text = klog::base::decode_text(&text).map(|text| text.into_owned());
+        let text = klog_base::decode_text(&text).map(|text| text.into_owned());
         text.with_context(|| format!("cannot read {}", path.display()))
     };
     let authority = Authority::load(&read(args.to.join("ca.key"))?, &read(args.to.join("ca.pem"))?)

@@ -7,8 +7,8 @@ use std::collections::HashSet;
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klog::record::layout::{ATTRIBUTES_AT, CRC_AT};
-use klog::record::{
+use klog_record::layout::{ATTRIBUTES_AT, CRC_AT};
+use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchHeader, BatchOptions, BatchProducer, Codec, HEADER_LEN,
     MAX_DECOMPRESSED_BYTES, Record, TimestampType, records, split_any,
 };
@@ -170,7 +170,7 @@ pub fn header_of(batch: &Batch, producer: BatchProducer, base_offset: i64) -> [u
 
 #[cfg(test)]
 mod tests {
-    use klog::record::{FilterOptions, FilteredBatch, filter_records};
+    use klog_record::{FilterOptions, FilteredBatch, filter_records};
 
     use super::*;
 

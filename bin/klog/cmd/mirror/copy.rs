@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
-use klog::base::{TopicId, TopicName};
+use klog_base::{TopicId, TopicName};
 use serde::Serialize;
 
 use super::Args;
@@ -15,7 +15,7 @@ use super::sides::{self, Access, Place, Source, Target};
 use super::topic::{Piece, Positions, Topic, named};
 use crate::exit::{Hint as _, advise};
 use crate::output::{Row, Rows, count};
-use crate::record::printable_message;
+use klog_base::{printable_message};
 
 /// With `--follow`, the time between two looks at topics and groups.
 const SURVEY_INTERVAL: Duration = Duration::from_secs(2);

@@ -1,8 +1,8 @@
 //! Sorts failures into those that another attempt may overcome and those that stop the mirror.
 
 use anyhow::anyhow;
-use klog::base::{ErrorCode, TopicName, with_causes};
-use klog::client::{ClientError, ConnectionError};
+use klog_base::{ErrorCode, TopicName, with_causes};
+use klog_client::{ClientError, ConnectionError};
 
 use crate::connect::explain;
 use crate::exit::advise;

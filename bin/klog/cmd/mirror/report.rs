@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::base::TopicName;
+use klog_base::TopicName;
 use serde::Serialize;
 
 use super::topic::{Groups, Piece, Positions, Topic};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::client::Client;
+use klog_client::Client;
 use regex::Regex;
 
 use super::topic::{Groups, Piece, Positions, Topic};

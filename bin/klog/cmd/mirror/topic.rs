@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::{TopicId, TopicName};
-use klog::client::GroupOffsets;
-use klog::record::Batch;
+use klog_base::{TopicId, TopicName};
+use klog_client::GroupOffsets;
+use klog_record::Batch;
 
 use crate::cluster::Partition;
 

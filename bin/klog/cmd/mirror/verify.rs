@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use klog::record::{Batch, Record};
+use klog_record::{Batch, Record};
 use serde::Serialize;
 
 use super::copy::{Retries, require_topics};

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klog::base::TopicName;
-use klog::client::{ClientConfig, Compression, ProducerConfig, Role};
-use klog::perf::{Payload, RunLength, SendRate};
+use klog_base::TopicName;
+use klog_client::{ClientConfig, Compression, ProducerConfig, Role};
+use klog_perf::{Payload, RunLength, SendRate};
 
 use super::page::Settings;
 use super::report::Test;
 use crate::connect::Properties;
 use crate::exit::{Hint as _, usage};
-use crate::lines::{Lines, TextStream};
+use klog_text::lines::{Lines, TextStream};
 use crate::output::ListFormat;
 use crate::producer_args::ProducerArgs;
 use crate::values;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::{Acks, Client, ConsumerConfig, Isolation, ProducerConfig};
-use klog::perf::{
+use klog_base::TopicName;
+use klog_client::{Acks, Client, ConsumerConfig, Isolation, ProducerConfig};
+use klog_perf::{
     self, ConsumeLoad, EndToEndLoad, Failure, Payload, ProduceLoad, Run, RunLength, SendRate,
     Summary,
 };

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::Role;
-use klog::perf::{self, AckServer, ProduceLoad, SendRate};
+use klog_base::TopicName;
+use klog_client::Role;
+use klog_perf::{self as perf, AckServer, ProduceLoad, SendRate};
 
 use super::args::{LengthArgs, OutArgs, RecordArgs, named};
 use super::clients;

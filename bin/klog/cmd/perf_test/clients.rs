@@ -1,7 +1,7 @@
 //! Connects one client per producer or consumer, so that each has its own connections like a
 //! separate program.
 
-use klog::client::{Client, ClientConfig};
+use klog_client::{Client, ClientConfig};
 
 use crate::connect;
 use crate::exit::Ended;

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::base::TopicName;
-use klog::client::{Admin, Client, NewTopic, Role};
-use klog::perf::{Run, RunLength, Summary};
+use klog_base::TopicName;
+use klog_client::{Admin, Client, NewTopic, Role};
+use klog_perf::{Run, RunLength, Summary};
 use serde::Serialize;
 
 use super::args::named;
@@ -151,7 +151,7 @@ pub async fn run(args: Args, signals: &mut Signals, shown: bool) -> anyhow::Resu
 /// One of the two brokers.
 struct Side {
     name: char,
-    config: klog::client::ClientConfig,
+    config: klog_client::ClientConfig,
 }
 
 impl Side {

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::{ClientConfig, ConsumerConfig, Isolation, OffsetReset, Role};
-use klog::perf::{self, ConsumeLoad, RunLength};
+use klog_base::TopicName;
+use klog_client::{ClientConfig, ConsumerConfig, Isolation, OffsetReset, Role};
+use klog_perf::{self as perf, ConsumeLoad, RunLength};
 
 use super::args::{describe_length, named};
 use super::report::{Test, carry_out, explained};

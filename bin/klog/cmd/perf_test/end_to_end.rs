@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klog::client::Role;
-use klog::perf::{self, EndToEndLoad, ProduceLoad, RunLength, SendRate};
+use klog_client::Role;
+use klog_perf::{self as perf, EndToEndLoad, ProduceLoad, RunLength, SendRate};
 
 use super::args::{OutArgs, RecordArgs, TargetArgs, named, rate};
 use super::report::{carry_out, explained};

@@ -52,7 +52,7 @@ enum Command {
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     logging::start(log);
     let shown = logging::wants_progress(log);
-    klog::client::runtime()?.block_on(async {
+    klog_client::runtime()?.block_on(async {
         let mut signals = Signals::install_for_command()?;
         match args.command {
             Command::Produce(args) => produce::run(args, &mut signals, shown).await,

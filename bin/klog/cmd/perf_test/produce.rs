@@ -1,7 +1,7 @@
 //! `klog perf-test produce`
 
-use klog::client::Role;
-use klog::perf::{self, ProduceLoad, SendRate};
+use klog_client::Role;
+use klog_perf::{self as perf, ProduceLoad, SendRate};
 
 use super::args::{LengthArgs, OutArgs, RecordArgs, TargetArgs, send_rate};
 use super::report::{carry_out, explained};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use klog::perf::{Failure, Histogram, Run, RunLength, SendRate, Summary};
+use klog_perf::{Failure, Histogram, Run, RunLength, SendRate, Summary};
 use serde::Serialize;
 
 use super::page::{self, Settings};
@@ -200,7 +200,7 @@ pub fn explained(failure: Failure) -> anyhow::Error {
         Failure::Produce(error) => explain(error),
         Failure::Transaction(error) => explain(error),
         Failure::Consume(error) => explain(error),
-        Failure::Group(error) => explain(klog::client::ConsumeError::from(error)),
+        Failure::Group(error) => explain(klog_client::ConsumeError::from(error)),
         other @ (Failure::System(_) | Failure::NeverRead { .. } | Failure::Crashed) => other.into(),
     }
 }

@@ -1,7 +1,7 @@
 //! Finds or creates the topic of a load.
 
-use klog::base::TopicName;
-use klog::client::{Admin, Client, ClientError, NewTopic, TopicDescription};
+use klog_base::TopicName;
+use klog_client::{Admin, Client, ClientError, NewTopic, TopicDescription};
 
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise};

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Context as _;
-use klog::perf::{Failure, Interval, IntervalLog, Run, Summary};
+use klog_perf::{Failure, Interval, IntervalLog, Run, Summary};
 
 use super::report::millis;
 use crate::output::Progress;

@@ -1,7 +1,7 @@
 //! One interface over a plain producer and a transactional one.
 
-use klog::base::quoted;
-use klog::client::{
+use klog_base::quoted;
+use klog_client::{
     Client, Delivery, ErrorClass, ProduceError, Producer, ProducerConfig, ProducerRecord, Totals,
     TransactionError, TransactionalProducer,
 };

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use clap::ValueEnum;
-use klog::base::TopicName;
+use klog_base::TopicName;
 
 use super::encode::EncodeArgs;
 use crate::client_args::ClientArgs;

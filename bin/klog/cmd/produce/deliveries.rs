@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::Context as _;
-use klog::client::{Delivery, ProduceError, ProducerRecord, RecordMetadata, Totals};
+use klog_client::{Delivery, ProduceError, ProducerRecord, RecordMetadata, Totals};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 

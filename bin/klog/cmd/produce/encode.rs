@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use bytes::Bytes;
 use clap::ValueEnum;
-use klog::registry::client::RegistryClient;
-use klog::schema::framing::{self, KEY_HEADER, VALUE_HEADER};
-use klog::schema::{Mismatch, Schema};
+use klog_registry::client::RegistryClient;
+use klog_schema::framing::{self, KEY_HEADER, VALUE_HEADER};
+use klog_schema::{Mismatch, Schema};
 use serde_json::value::RawValue;
 
 use crate::exit::{advise, usage};

@@ -10,7 +10,7 @@ use memchr::memmem::Finder;
 use rustix::event::{PollFd, PollFlags, poll};
 use tokio::sync::mpsc;
 
-use crate::lines::{NotText, TextStream};
+use klog_text::lines::{NotText, TextStream};
 
 /// Bytes requested by one read.
 const BLOCK: usize = 256 * 1024;

@@ -14,14 +14,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klog::client::{
+use klog_client::{
     Admin, Client, ClientConfig, ProducerConfig, Role, Totals, partitioner_by_name,
 };
-use klog::registry::client::RegistryClient;
+use klog_registry::client::RegistryClient;
 
 use crate::connect::{self, Properties, explain};
 use crate::exit::{Ended, advise, usage};
-use crate::lines::Lines;
+use klog_text::lines::Lines;
 use crate::logging::{self, LogArgs};
 use crate::output::{Progress, count, message};
 use crate::reach;
@@ -49,7 +49,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     logging::start(log);
     args.check()?;
     let shown = logging::wants_progress(log);
-    klog::client::runtime()?.block_on(produce(args, shown))
+    klog_client::runtime()?.block_on(produce(args, shown))
 }
 
 async fn produce(args: Args, shown: bool) -> anyhow::Result<()> {

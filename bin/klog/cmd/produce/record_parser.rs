@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 use bytestring::ByteString;
-use klog::base::TopicName;
-use klog::client::ProducerRecord;
+use klog_base::TopicName;
+use klog_client::ProducerRecord;
 use memchr::memmem;
 
 use super::args::{Args, Input};
 use super::encode::{Encoders, take_json};
-use crate::record::{Timestamp, explain_json_error, parse_json};
+use klog_text::{Timestamp, explain_json_error, parse_json};
 use crate::values;
 
 /// The places in [`Encoders`].

@@ -1,8 +1,8 @@
 //! Warns of records that retention deletes soon: rescued and copied records keep their old
 //! timestamps.
 
-use klog::base::{Millis, TopicName};
-use klog::client::{Admin, ConfigResource};
+use klog_base::{Millis, TopicName};
+use klog_client::{Admin, ConfigResource};
 
 use crate::output::local_time;
 use crate::values;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use clap::builder::NonEmptyStringValueParser;
-use klog::quota::{Part, QuotaEntity};
+use klog_quota::{Part, QuotaEntity};
 
 use crate::exit::{advise, usage};
 

@@ -6,7 +6,7 @@ mod set;
 mod unset;
 
 use clap::Subcommand;
-use klog::quota::{Part, QuotaEntity};
+use klog_quota::{Part, QuotaEntity};
 use serde::{Serialize, Serializer};
 
 use crate::admin_args;

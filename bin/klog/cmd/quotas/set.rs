@@ -1,8 +1,8 @@
 //! `klog quotas set`
 
 use anyhow::Context as _;
-use klog::config::nearest;
-use klog::quota::QuotaKey;
+use klog_config::nearest;
+use klog_quota::QuotaKey;
 
 use super::Quota;
 use super::entity::EntityArgs;

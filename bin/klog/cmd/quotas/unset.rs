@@ -1,7 +1,7 @@
 //! `klog quotas unset`
 
 use anyhow::Context as _;
-use klog::quota::QuotaKey;
+use klog_quota::QuotaKey;
 
 use super::Quota;
 use super::entity::EntityArgs;

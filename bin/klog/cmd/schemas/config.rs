@@ -1,8 +1,8 @@
 //! `klog schemas config`
 
 use clap::builder::NonEmptyStringValueParser;
-use klog::registry::client::{RegistryClient, RegistryError};
-use klog::registry::{Level, Mode};
+use klog_registry::client::{RegistryClient, RegistryError};
+use klog_registry::{Level, Mode};
 use serde::Serialize;
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! `klog schemas delete`
 
 use anyhow::Context as _;
-use klog::registry::client::{RegistryClient, RegistryError};
+use klog_registry::client::{RegistryClient, RegistryError};
 use serde_json::json;
 
 use super::Common;

@@ -6,7 +6,7 @@ mod read;
 mod submit;
 
 use clap::Subcommand;
-use klog::registry::client::RegistryClient;
+use klog_registry::client::RegistryClient;
 
 use crate::admin_args;
 use crate::logging::LogArgs;

@@ -4,15 +4,16 @@ use std::io::IsTerminal as _;
 
 use anyhow::Context as _;
 use clap::builder::NonEmptyStringValueParser;
-use klog::registry::Reference;
-use klog::registry::client::{Registered, RegistryClient, RegistryError, VersionChoice};
-use klog::schema::Format;
-use klog::schema::framing::SchemaId;
+use klog_registry::Reference;
+use klog_registry::client::{Registered, RegistryClient, RegistryError, VersionChoice};
+use klog_schema::Format;
+use klog_schema::framing::SchemaId;
 use serde::Serialize;
 
 use super::Common;
 use crate::output::{ListFormat, Row, Rows, Stdout};
-use crate::record::{indented, printable};
+use klog_query::{indented};
+use klog_base::{printable};
 use crate::schemas::{SubjectVersion, explain};
 
 /// List the subjects, or the versions of one subject

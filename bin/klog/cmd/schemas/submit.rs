@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser as _};
-use klog::registry::client::RegistryClient;
-use klog::schema::Format;
+use klog_registry::client::RegistryClient;
+use klog_schema::Format;
 use serde_json::json;
 
 use super::Common;
 use crate::admin_args::Change;
 use crate::output::{ListFormat, Outcome, Stdout};
-use crate::record::printable;
+use klog_base::{printable};
 use crate::schemas::{NamedSource, SchemaFile, SubjectVersion, explain};
 
 /// Register a schema as the next version of a subject

@@ -4,8 +4,8 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use klog::base::decode_properties;
-use klog::config::{ConfigError, Entry, Source, parse_properties};
+use klog_base::decode_properties;
+use klog_config::{ConfigError, Entry, Source, parse_properties};
 
 use super::args::Args;
 

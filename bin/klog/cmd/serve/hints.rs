@@ -3,12 +3,12 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use klog::base::quoted;
-use klog::broker::{IdentityError, StartError};
-use klog::log::LogDirError;
-use klog::log::file_names::META_PROPERTIES;
-use klog::net::BindError;
-use klog::quorum::StartError as MetadataError;
+use klog_base::quoted;
+use klog_broker::{IdentityError, StartError};
+use klog_log::LogDirError;
+use klog_log::file_names::META_PROPERTIES;
+use klog_net::BindError;
+use klog_quorum::StartError as MetadataError;
 
 use super::takeover;
 use crate::exit::advise;

@@ -14,13 +14,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::base::{TopicName, utc_time};
-use klog::broker::{
+use klog_base::{TopicName, utc_time};
+use klog_broker::{
     Broker, Loggers, adopt_id, check_metrics_token, check_self, load_certificates, sasl_listeners,
 };
-use klog::config::{BrokerConfig, Topology};
-use klog::log::partition_of;
-use klog::os::Os;
+use klog_config::{BrokerConfig, Topology};
+use klog_log::partition_of;
+use klog_os::Os;
 use tokio::io::AsyncReadExt as _;
 
 pub use args::Args;

@@ -4,13 +4,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
-use klog::base::with_causes;
-use klog::broker::{IdentityError, NodeLinks};
-use klog::client::{ConnectionError, Role};
-use klog::config::{BrokerConfig, Listener, Topology};
-use klog::log::{MetaProperties, MetaPropertiesFile, read_meta_properties};
-use klog::os::Os;
-use klog::quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, find_cluster};
+use klog_base::with_causes;
+use klog_broker::{IdentityError, NodeLinks};
+use klog_client::{ConnectionError, Role};
+use klog_config::{BrokerConfig, Listener, Topology};
+use klog_log::{MetaProperties, MetaPropertiesFile, read_meta_properties};
+use klog_os::Os;
+use klog_quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, find_cluster};
 
 use super::args::Args;
 use super::hints::OTHER_CLUSTER;

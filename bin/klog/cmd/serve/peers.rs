@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::anyhow;
-use klog::config::Listener;
-use klog::net::is_local_host;
+use klog_config::Listener;
+use klog_net::is_local_host;
 
 use super::args::Args;
 use super::neighbours::{self, Settings, controller_address};

@@ -5,9 +5,9 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{decode_properties, decode_text};
-use klog::broker::sasl_listeners;
-use klog::config::{
+use klog_base::{decode_properties, decode_text};
+use klog_broker::sasl_listeners;
+use klog_config::{
     BrokerConfig, ConfigError, Entry, Key, Loaded, Source, parse_properties, parse_yaml,
 };
 use serde::Serialize;

@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use klog::broker::{TakeoverError, find_takeover, takeover_warnings};
-use klog::config::BrokerConfig;
-use klog::os::Os;
-use klog::zookeeper::ZooKeeperError;
+use klog_broker::{TakeoverError, find_takeover, takeover_warnings};
+use klog_config::BrokerConfig;
+use klog_os::Os;
+use klog_zookeeper::ZooKeeperError;
 
 use crate::exit::advise;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::client::{Admin, DelegationToken};
+use klog_client::{Admin, DelegationToken};
 use serde::Serialize;
 
 use super::explain;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::auth::Principal;
+use klog_auth::Principal;
 use serde::Serialize;
 
 use super::explain;

@@ -1,6 +1,6 @@
 //! `klog tokens list`
 
-use klog::client::DelegationToken;
+use klog_client::DelegationToken;
 use serde::Serialize;
 
 use super::explain;

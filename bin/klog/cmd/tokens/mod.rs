@@ -5,8 +5,8 @@ mod create;
 mod list;
 
 use clap::Subcommand;
-use klog::base::ErrorCode;
-use klog::client::ClientError;
+use klog_base::ErrorCode;
+use klog_client::ClientError;
 
 use crate::admin_args;
 use crate::exit::advise;

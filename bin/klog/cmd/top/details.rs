@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use klog::base::{TopicName, with_causes};
-use klog::client::{
+use klog_base::{TopicName, with_causes};
+use klog_client::{
     Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, Isolation, PartitionDescription,
     StartAt,
 };
@@ -14,7 +14,7 @@ use super::figures::Figures;
 use super::rows::{Rate, bytes};
 use super::sheet::{Cell, Listed};
 use crate::cluster::Partition;
-use crate::record::printable;
+use klog_base::{printable};
 use crate::survey::partitions::ids;
 
 /// A tail begins so many records before the end of each partition.

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use klog::client::{Admin, Client, TopicDescription};
+use klog_client::{Admin, Client, TopicDescription};
 use tokio::time::Instant;
 
 use super::rows::{GroupRow, NodeTraffic, Progress, Rate, TopicRow};

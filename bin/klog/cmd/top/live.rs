@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use crossterm::event::{self, Event, KeyCode, KeyModifiers};
-use klog::base::with_causes;
-use klog::client::Client;
+use klog_base::with_causes;
+use klog_client::Client;
 use ratatui::DefaultTerminal;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 use tokio::time::MissedTickBehavior;

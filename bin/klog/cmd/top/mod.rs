@@ -14,7 +14,7 @@ mod view;
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
-use klog::client::{Client, ClientConfig, Role};
+use klog_client::{Client, ClientConfig, Role};
 
 use self::figures::{Figures, Sampler};
 use self::sheet::Listed;
@@ -87,7 +87,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     if !std::io::stderr().is_terminal() {
         logging::start(log);
     }
-    klog::client::runtime()?.block_on(async {
+    klog_client::runtime()?.block_on(async {
         let mut signals = Signals::install_for_command()?;
         let watching = async {
             let sampler = with_spinner(shows_progress, "connecting", sampler(&args)).await?;

@@ -1,8 +1,8 @@
 //! `klog topics alter`
 
 use anyhow::Context as _;
-use klog::base::TopicName;
-use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_base::TopicName;
+use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
 
 use super::change::TopicChange;
 use super::explain_topic;

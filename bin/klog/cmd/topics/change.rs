@@ -1,6 +1,6 @@
 //! The JSON line of a change to a topic.
 
-use klog::base::TopicName;
+use klog_base::TopicName;
 use serde::Serialize;
 
 /// A change; [`crate::output::Outcome`] adds `dry_run`.

@@ -1,7 +1,7 @@
 //! `klog topics clone`
 
-use klog::base::TopicName;
-use klog::client::NewTopic;
+use klog_base::TopicName;
+use klog_client::NewTopic;
 
 use super::own_configs;
 use crate::admin_args::{Change, Common, admin};

@@ -1,8 +1,8 @@
 //! `klog topics configs`
 
-use klog::base::TopicName;
-use klog::client::{ConfigResource, ConfigSource};
-use klog::config::TOPIC_KEYS;
+use klog_base::TopicName;
+use klog_client::{ConfigResource, ConfigSource};
+use klog_config::TOPIC_KEYS;
 use serde::Serialize;
 
 use super::explain_topic;

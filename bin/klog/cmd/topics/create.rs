@@ -1,7 +1,7 @@
 //! `klog topics create`
 
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{Admin, NewTopic};
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{Admin, NewTopic};
 
 use super::change::TopicChange;
 use crate::admin_args::{Change, Common, admin};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::{ErrorCode, TopicId, TopicName};
-use klog::client::{Admin, ClientError, TopicListing};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_client::{Admin, ClientError, TopicListing};
 
 use super::change::TopicChange;
 use crate::admin_args::{Common, Destroy, admin};

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::base::TopicName;
-use klog::client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
-use klog::config::REMOTE_STORAGE_ENABLE;
+use klog_base::TopicName;
+use klog_client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
+use klog_config::REMOTE_STORAGE_ENABLE;
 use serde::Serialize;
 
 use super::{known_id, none_seen, own_configs};

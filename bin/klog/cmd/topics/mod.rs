@@ -14,8 +14,8 @@ mod trim;
 mod undelete;
 
 use clap::Subcommand;
-use klog::base::{ErrorCode, TopicId, TopicName};
-use klog::client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
 
 use crate::admin_args;
 use crate::connect::explain;

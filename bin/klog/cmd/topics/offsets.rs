@@ -1,7 +1,7 @@
 //! `klog topics offsets`
 
-use klog::base::TopicName;
-use klog::client::{Isolation, OffsetSpec};
+use klog_base::TopicName;
+use klog_client::{Isolation, OffsetSpec};
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};

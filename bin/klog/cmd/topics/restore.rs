@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 
 use anyhow::{Context as _, anyhow};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{Admin, CommittedOffset, GroupOffsets, Isolation, NewTopic, OffsetSpec};
-use klog::config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
-use klog::remote::Manifest;
-use klog::remote::catalog::{Catalog, FoundTopic, GroupOffset, load_offsets, offset_copies};
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, NewTopic, OffsetSpec};
+use klog_config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
+use klog_remote::Manifest;
+use klog_remote::catalog::{Catalog, FoundTopic, GroupOffset, load_offsets, offset_copies};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -119,7 +119,7 @@ fn choose<'a>(args: &Args, catalog: &'a Catalog, own: &str) -> anyhow::Result<Ve
         let error = anyhow!("{} has no {what} of another cluster", args.from);
         let hint = format!(
             "`klog dump-segment {}` lists the topics; `klog topics undelete` brings back those of this cluster",
-            klog::base::quoted(args.from.to_string())
+            klog_base::quoted(args.from.to_string())
         );
         return Err(advise(error, hint));
     }

@@ -1,7 +1,7 @@
 //! `klog topics trim`
 
-use klog::base::TopicName;
-use klog::client::{Admin, ConfigResource, Isolation, OffsetSpec};
+use klog_base::TopicName;
+use klog_client::{Admin, ConfigResource, Isolation, OffsetSpec};
 
 use super::change::TopicChange;
 use crate::admin_args::{Common, Destroy, admin};

@@ -1,8 +1,8 @@
 //! `klog topics undelete`
 
 use anyhow::anyhow;
-use klog::base::{ErrorCode, TopicId, TopicName};
-use klog::client::{Admin, DeletedTopic, Trash};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_client::{Admin, DeletedTopic, Trash};
 use serde::Serialize;
 
 use super::change::TopicChange;

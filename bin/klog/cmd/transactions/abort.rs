@@ -1,9 +1,9 @@
 //! `klog transactions abort`
 
 use anyhow::Context as _;
-use klog::base::quoted;
-use klog::base::{ErrorCode, Millis, TopicName};
-use klog::client::{Admin, OpenTransaction, TransactionFilter};
+use klog_base::quoted;
+use klog_base::{ErrorCode, Millis, TopicName};
+use klog_client::{Admin, OpenTransaction, TransactionFilter};
 
 use super::change::TransactionChange;
 use super::describe::missing;

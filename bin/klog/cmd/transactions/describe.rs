@@ -1,7 +1,7 @@
 //! `klog transactions describe`
 
-use klog::base::{ErrorCode, Millis};
-use klog::client::TransactionDescription;
+use klog_base::{ErrorCode, Millis};
+use klog_client::TransactionDescription;
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klog::base::{Millis, TopicName};
-use klog::client::{Admin, OpenTransaction};
+use klog_base::{Millis, TopicName};
+use klog_client::{Admin, OpenTransaction};
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};

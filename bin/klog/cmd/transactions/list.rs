@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klog::client::{TransactionFilter, TransactionListing, TransactionState};
+use klog_client::{TransactionFilter, TransactionListing, TransactionState};
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};

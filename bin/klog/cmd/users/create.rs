@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog::auth::{
+use klog_auth::{
     DEFAULT_ITERATIONS, SALT_BYTES, ScramCredential, scram_salt, scram_salted_password,
 };
-use klog::base::Secret;
-use klog::client::{SaslMechanism, ScramUser};
-use klog::meta::scram_record;
-use klog::os::Os;
-use klog::quorum::{FirstUsersError, add_first_users};
+use klog_base::Secret;
+use klog_client::{SaslMechanism, ScramUser};
+use klog_meta::scram_record;
+use klog_os::Os;
+use klog_quorum::{FirstUsersError, add_first_users};
 
 use super::{MECHANISMS, UserChange, mechanism, password};
 use crate::admin_args::{Change, Common, admin};

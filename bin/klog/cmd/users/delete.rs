@@ -1,6 +1,6 @@
 //! `klog users delete`
 
-use klog::client::ScramUser;
+use klog_client::ScramUser;
 
 use super::UserChange;
 use crate::admin_args::{Common, Destroy, admin};

@@ -6,7 +6,7 @@ mod list;
 mod password;
 
 use clap::Subcommand;
-use klog::client::SaslMechanism;
+use klog_client::SaslMechanism;
 use serde::Serialize;
 
 use crate::admin_args;

@@ -4,7 +4,7 @@ use std::io::{BufRead, IsTerminal as _};
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog::base::Secret;
+use klog_base::Secret;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
 use crate::exit::{advise, usage};

@@ -1,11 +1,11 @@
 //! Reads the filters of DescribeAcls and DeleteAcls.
 
 use super::api_error::ApiError;
-use crate::api::node::Node;
-use crate::auth::{AclFilter, Operation, PatternFilter, Permission, ResourceType, optional};
-use crate::base::ErrorCode;
-use crate::wire::delete_acls::DeleteAclsFilter;
-use crate::wire::describe_acls::DescribeAclsRequest;
+use klog_node::Node;
+use klog_auth::{AclFilter, Operation, PatternFilter, Permission, ResourceType, optional};
+use klog_base::ErrorCode;
+use klog_wire::delete_acls::DeleteAclsFilter;
+use klog_wire::describe_acls::DescribeAclsRequest;
 
 /// ACLs cannot be used without an authorizer.
 pub fn check_enabled(node: &Node) -> Result<(), ApiError> {

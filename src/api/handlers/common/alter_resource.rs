@@ -9,12 +9,12 @@ use super::config_entries::{
     BROKER, BROKER_LOGGER, CLIENT_METRICS, TOPIC, check_broker, check_group, check_subscription,
 };
 use super::trash;
-use crate::api::authorization::repeated;
-use crate::api::node::Node;
-use crate::base::ErrorCode;
-use crate::meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
-use crate::server::LevelError;
-use crate::wire::alter_configs::AlterConfigsResourceResponse;
+use crate::authorization::repeated;
+use klog_node::Node;
+use klog_base::ErrorCode;
+use klog_meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
+use klog_server::LevelError;
+use klog_wire::alter_configs::AlterConfigsResourceResponse;
 
 /// The type and name of a resource, and the changes that a request asks for.
 pub type Wanted = ((i8, ByteString), Result<Vec<(String, ConfigOp)>, ApiError>);

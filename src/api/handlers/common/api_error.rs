@@ -2,9 +2,9 @@
 
 use bytestring::ByteString;
 
-use crate::base::{ErrorCode, shortened};
-use crate::meta::Refused;
-use crate::quorum::SubmitError;
+use klog_base::{ErrorCode, shortened};
+use klog_meta::Refused;
+use klog_quorum::SubmitError;
 
 /// Messages repeat the names in a request, which may fill a string by themselves.
 const MAX_MESSAGE_BYTES: usize = 1000;

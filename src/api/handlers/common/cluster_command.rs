@@ -1,10 +1,10 @@
 //! Requests of other nodes that are a command for the active controller.
 
-use crate::api::dispatch::Call;
-use crate::base::ErrorCode;
-use crate::meta::{Answer, ClusterAnswer, ClusterCommand, Command};
-use crate::quorum::SubmitError;
-use crate::server::Reply;
+use klog_node::Call;
+use klog_base::ErrorCode;
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_quorum::SubmitError;
+use klog_server::Reply;
 
 /// Serves a request that is a command. `respond` makes the response.
 pub fn submit<R, T>(

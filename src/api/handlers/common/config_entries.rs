@@ -7,12 +7,12 @@ use std::sync::LazyLock;
 use bytestring::ByteString;
 
 use super::api_error::ApiError;
-use crate::base::ErrorCode;
-use crate::config::{
+use klog_base::ErrorCode;
+use klog_config::{
     BrokerConfig, GROUP_KEYS, KAFKA_BROKER_KEYS, Key, Kind, SECURITY_KEYS, Source, TOPIC_KEYS,
     TopicConfig, UNUSED_TOPIC_KEYS, Update, broker_key, kafka_broker_key, topic_key,
 };
-use crate::meta::{ConfigResource, Image, MAX_CONFIG_BYTES};
+use klog_meta::{ConfigResource, Image, MAX_CONFIG_BYTES};
 
 /// The resource type of topics.
 pub const TOPIC: i8 = 2;
@@ -171,7 +171,7 @@ pub fn group_entries(
     overrides: &BTreeMap<String, String>,
 ) -> Vec<ConfigEntry> {
     let broker_values = BrokerValues::of(broker, image);
-    let entry = |spec: &crate::config::KeySpec| {
+    let entry = |spec: &klog_config::KeySpec| {
         let name = spec.key.name;
         let own = overrides.get(name);
         if spec.internal && own.is_none() {
@@ -191,14 +191,14 @@ pub fn group_entries(
 pub fn client_metrics_entries(image: &Image, name: &str) -> Result<Vec<ConfigEntry>, ApiError> {
     check_subscription(name)?;
     let own = image.configs(&ConfigResource { kind: CLIENT_METRICS, name: name.to_owned() });
-    let entry = |spec: &crate::config::KeySpec| {
+    let entry = |spec: &klog_config::KeySpec| {
         let name = spec.key.name;
         let own = own.and_then(|own| own.get(name)).cloned();
         let own = own.map(|value| (named(name), Some(value), ConfigSource::ClientMetrics));
         let default = (named(name), spec.default.map(str::to_owned), ConfigSource::Default);
         ConfigEntry::of(name, &spec.key, own.into_iter().chain([default]).collect())
     };
-    Ok(crate::config::CLIENT_METRICS_KEYS.iter().map(entry).collect())
+    Ok(klog_config::CLIENT_METRICS_KEYS.iter().map(entry).collect())
 }
 
 pub fn check_subscription(name: &str) -> Result<(), ApiError> {
@@ -406,7 +406,7 @@ mod tests {
             let mut image = Image::default();
             for broker in ["", "1"] {
                 let resource = ConfigResource::broker(broker);
-                for record in crate::meta::change_configs(&image, &resource, &change) {
+                for record in klog_meta::change_configs(&image, &resource, &change) {
                     image.replay(&record).unwrap();
                 }
             }

@@ -1,18 +1,18 @@
 //! APIs of configs. The rights are checked before any value, because a value may name a file.
 
-use crate::api::authorization::{
+use crate::authorization::{
     Access, Checked, Guarded, Right, count_repetitions, repeated, take_refused, unless_repeated,
 };
-use crate::api::table::{
+use crate::table::{
     ALTER_CLUSTER_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_TOPIC_CONFIGS, DESCRIBE_CLUSTER_CONFIGS,
     DESCRIBE_GROUP_CONFIGS, DESCRIBE_TOPIC_CONFIGS,
 };
-use crate::auth::CLUSTER_NAME;
-use crate::meta::ResourceKind;
-use crate::wire::describe_configs::{
+use klog_auth::CLUSTER_NAME;
+use klog_meta::ResourceKind;
+use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResponse, DescribeConfigsResult,
 };
-use crate::wire::{alter_configs, incremental_alter_configs};
+use klog_wire::{alter_configs, incremental_alter_configs};
 
 const TOPIC: i8 = ResourceKind::Topic as i8;
 const GROUP: i8 = ResourceKind::Group as i8;

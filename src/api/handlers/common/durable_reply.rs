@@ -1,14 +1,13 @@
 //! Replies that wait for a coordinator's records.
 
-use crate::base::ErrorCode;
-use crate::coordinator::until_durable;
-use crate::partition::Unacknowledged;
-use crate::server::Reply;
+use klog_base::ErrorCode;
+use klog_coordinator::until_durable;
+use klog_partition::Unacknowledged;
+use klog_server::Reply;
 
-impl<T> Reply<T> {
     /// An answer that waits until the records that it reveals are committed. If they cannot be,
     /// `refuse` turns it into one with this error.
-    pub fn once_durable(
+    pub fn once_durable<T>(
         durable: impl IntoIterator<Item = Unacknowledged>,
         response: T,
         refuse: impl FnOnce(T, ErrorCode) -> T + Send + 'static,
@@ -29,4 +28,3 @@ impl<T> Reply<T> {
             response
         })
     }
-}

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::api_error::ApiError;
-use crate::base::ErrorCode;
-use crate::server::RequestQuota;
+use klog_base::ErrorCode;
+use klog_server::RequestQuota;
 
 /// The quota of the client of one request.
 pub struct MutationQuota {

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::leader_hints::LeaderHints;
-use crate::api::authorization::Access;
-use crate::api::dispatch::Call;
-use crate::api::node::Node;
-use crate::api::table::SHARE_TOPIC;
-use crate::base::{ErrorCode, TopicId};
-use crate::coordinator::{SessionFetch, SharePartition, ShareSession};
-use crate::net::ListenerName;
-use crate::share::ack_ranges;
-use crate::wire::Request;
+use crate::authorization::Access;
+use klog_node::Call;
+use klog_node::Node;
+use crate::table::SHARE_TOPIC;
+use klog_base::{ErrorCode, TopicId};
+use klog_coordinator::{SessionFetch, SharePartition, ShareSession};
+use klog_net::ListenerName;
+use klog_share::ack_ranges;
+use klog_wire::Request;
 
 /// The session epoch of a member's last request.
 pub const CLOSE: i32 = -1;

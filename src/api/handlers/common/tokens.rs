@@ -5,15 +5,15 @@ use std::sync::Arc;
 use bytestring::ByteString;
 use subtle::ConstantTimeEq as _;
 
-use crate::api::node::Node;
-use crate::auth::{Principal, token_hmac};
-use crate::base::ErrorCode;
-use crate::config::Topology;
-use crate::meta::records::security::DelegationTokenRecord;
-use crate::meta::{
+use klog_node::Node;
+use klog_auth::{Principal, token_hmac};
+use klog_base::ErrorCode;
+use klog_config::Topology;
+use klog_meta::records::security::DelegationTokenRecord;
+use klog_meta::{
     Answer, ClusterAnswer, ClusterCommand, Command, TokenChange, TokenRules, is_token_expired,
 };
-use crate::server::Origin;
+use klog_server::Origin;
 
 /// The time in responses with an error.
 pub const NO_TIME: i64 = -1;

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use crate::api::authorization::Access;
-use crate::api::dispatch::Call;
-use crate::api::handlers::create_topics;
-use crate::api::table::{CREATE_ANY_FOR_TOPOLOGY, CREATE_FOR_TOPOLOGY};
-use crate::auth::CLUSTER_NAME;
-use crate::base::ErrorCode;
-use crate::group::streams::InternalTopic;
-use crate::meta::MAX_NEW_PARTITIONS;
-use crate::wire::Request;
-use crate::wire::create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
+use crate::authorization::Access;
+use klog_node::Call;
+use crate::handlers::create_topics;
+use crate::table::{CREATE_ANY_FOR_TOPOLOGY, CREATE_FOR_TOPOLOGY};
+use klog_auth::CLUSTER_NAME;
+use klog_base::ErrorCode;
+use klog_group::streams::InternalTopic;
+use klog_meta::MAX_NEW_PARTITIONS;
+use klog_wire::Request;
+use klog_wire::create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
 
 /// How long a heartbeat waits for the controller. The creation continues after that.
 const WAIT: Duration = Duration::from_secs(2);

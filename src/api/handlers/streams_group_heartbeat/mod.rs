@@ -9,18 +9,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
-use crate::api::authorization::{Access, Checked, Guarded};
-use crate::api::dispatch::Call;
-use crate::api::table::{STREAMS_HEARTBEAT, USE_IN_TOPOLOGY};
-use crate::base::ErrorCode;
-use crate::config::StreamsGroupConfig;
-use crate::coordinator::until_durable;
-use crate::group::ConsumerGroupError;
-use crate::group::streams::{
+use crate::handlers::common::durable_reply::once_durable;
+use crate::authorization::{Access, Checked, Guarded};
+use klog_node::Call;
+use crate::table::{STREAMS_HEARTBEAT, USE_IN_TOPOLOGY};
+use klog_base::ErrorCode;
+use klog_config::StreamsGroupConfig;
+use klog_coordinator::until_durable;
+use klog_group::ConsumerGroupError;
+use klog_group::streams::{
     EndpointPartitions, StatusCode, StreamsHeartbeatReply, Task, by_subtopology,
 };
-use crate::server::Reply;
-use crate::wire::streams_group_heartbeat::{
+use klog_server::Reply;
+use klog_wire::streams_group_heartbeat::{
     Endpoint, EndpointToPartitions, Status, StreamsGroupHeartbeatRequest,
     StreamsGroupHeartbeatResponse, TaskIds, TopicPartition,
 };
@@ -37,7 +38,7 @@ pub fn handle(call: Call<StreamsGroupHeartbeatRequest>) -> Reply<StreamsGroupHea
     let not_stored = |code| refuse(ConsumerGroupError::new(code, String::new()));
     if reply.missing_topics.is_empty() {
         let response = respond(&call, reply, &config);
-        return Reply::once_durable(durable, response, move |_, code| not_stored(code));
+        return once_durable(durable, response, move |_, code| not_stored(code));
     }
     Reply::later(async move {
         if let Err(code) = until_durable(durable).await {

@@ -4,14 +4,14 @@
 use bytestring::ByteString;
 
 use super::invalid;
-use crate::api::dispatch::Call;
-use crate::coordinator::copy_text;
-use crate::group::streams::{
+use klog_node::Call;
+use klog_coordinator::copy_text;
+use klog_group::streams::{
     CopartitionGroup, Endpoint, InternalTopic, MAX_TASKS, StreamsHeartbeat, Subtopology,
     TaskOffsets, Tasks, Topology, tasks_of,
 };
-use crate::group::{ConsumerGroupError, is_blank};
-use crate::wire::streams_group_heartbeat::{self as wire, StreamsGroupHeartbeatRequest};
+use klog_group::{ConsumerGroupError, is_blank};
+use klog_wire::streams_group_heartbeat::{self as wire, StreamsGroupHeartbeatRequest};
 
 /// # Errors
 /// INVALID_REQUEST for a request that no heartbeat can express.

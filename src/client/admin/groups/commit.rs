@@ -7,8 +7,8 @@ use super::super::super::error::ClientError;
 use super::super::super::group_offsets;
 use super::super::Admin;
 use super::{GroupOffsets, checked};
-use crate::base::{ErrorCode, TopicName};
-use crate::wire::offset_delete::{
+use klog_base::{ErrorCode, TopicName};
+use klog_wire::offset_delete::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
 

@@ -10,11 +10,11 @@ use bytes::Bytes;
 use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::{GroupState, GroupType, PerGroup, checked, refused};
-use crate::base::{ErrorCode, TopicName};
-use crate::group::protocol::{Assignment, CONSUMER};
-use crate::net::RequestConnection;
-use crate::wire::consumer_group_describe::{self as consumer, ConsumerGroupDescribeRequest};
-use crate::wire::describe_groups::{self as classic, DescribeGroupsRequest};
+use klog_base::{ErrorCode, TopicName};
+use klog_assignment::protocol::{Assignment, CONSUMER};
+use klog_net::RequestConnection;
+use klog_wire::consumer_group_describe::{self as consumer, ConsumerGroupDescribeRequest};
+use klog_wire::describe_groups::{self as classic, DescribeGroupsRequest};
 
 /// A member's partitions by topic, in ascending order.
 pub type MemberAssignment = BTreeMap<TopicName, Vec<i32>>;

@@ -8,9 +8,9 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, MemberAssignment, checked};
-use crate::base::{ErrorCode, TopicName};
-use crate::net::RequestConnection;
-use crate::wire::streams_group_describe::{
+use klog_base::{ErrorCode, TopicName};
+use klog_net::RequestConnection;
+use klog_wire::streams_group_describe::{
     Assignment, DescribedGroup, Member, StreamsGroupDescribeRequest, Subtopology,
 };
 

@@ -6,7 +6,7 @@ use super::super::super::coordinator::CoordinatorType;
 use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::PerGroup;
-use crate::net::RequestConnection;
+use klog_net::RequestConnection;
 
 impl Admin {
     /// Returns the node id of each group's coordinator. The groups need not exist.

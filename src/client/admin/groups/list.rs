@@ -6,7 +6,7 @@ use super::super::super::error::ClientError;
 use super::super::super::handle::Purpose;
 use super::super::text_enum::text_enum;
 use super::super::{Admin, refuse_filters};
-use crate::wire::list_groups::{ListGroupsRequest, ListGroupsResponse};
+use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse};
 
 /// First version of ListGroups with group states.
 const WITH_STATES: i16 = 4;

@@ -23,8 +23,8 @@ use super::super::coordinator::{CoordinatorType, PerKey};
 use super::super::error::ClientError;
 use super::super::group_offsets::GroupOffsets;
 use super::Admin;
-use crate::base::ErrorCode;
-use crate::wire::delete_groups::DeleteGroupsRequest;
+use klog_base::ErrorCode;
+use klog_wire::delete_groups::DeleteGroupsRequest;
 
 type PerGroup<T> = PerKey<T>;
 

@@ -6,8 +6,8 @@ use super::super::super::error::ClientError;
 use super::super::super::group_offsets::{self, GroupOffsets};
 use super::super::Admin;
 use super::{PerGroup, checked};
-use crate::base::{ErrorCode, TopicName, TopicPartition};
-use crate::wire::offset_fetch::OffsetFetchResponseGroup;
+use klog_base::{ErrorCode, TopicName, TopicPartition};
+use klog_wire::offset_fetch::OffsetFetchResponseGroup;
 
 impl Admin {
     /// Returns all committed offsets of these groups, in the order of `groups`. Empty for groups

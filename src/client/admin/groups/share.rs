@@ -7,11 +7,11 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
-use crate::base::{ErrorCode, TopicName, group_by_topic};
-use crate::client::{Isolation, OffsetSpec};
-use crate::net::RequestConnection;
-use crate::wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
-use crate::wire::{
+use klog_base::{ErrorCode, TopicName, group_by_topic};
+use crate::{Isolation, OffsetSpec};
+use klog_net::RequestConnection;
+use klog_wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
+use klog_wire::{
     Request, alter_share_group_offsets as alter, delete_share_group_offsets as delete,
     describe_share_group_offsets as describe,
 };
@@ -176,7 +176,7 @@ impl Admin {
         let (timeout, request) = (self.client.config().request_timeout, &request);
         let ask = |connection: Arc<RequestConnection>, _, _| async move {
             let (response, mut first) = (connection.call(request, timeout).await?, 0);
-            crate::wire::Fields::error_codes(&response, &mut |code| {
+            klog_wire::Fields::error_codes(&response, &mut |code| {
                 first = if first == 0 { code } else { first }
             });
             Ok(vec![(group.to_owned(), checked(group, first, None).map(|()| response))])

@@ -2,17 +2,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::*;
-use crate::base::{ErrorCode, TopicName};
-use crate::client::mock_broker::MockBroker;
-use crate::client::{ClientError, CommittedOffset};
-use crate::wire::describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup};
-use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse};
-use crate::wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
-use crate::wire::offset_commit::{
+use klog_base::{ErrorCode, TopicName};
+use crate::mock_broker::MockBroker;
+use crate::{ClientError, CommittedOffset};
+use klog_wire::describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup};
+use klog_wire::find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse};
+use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};
+use klog_wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitResponse, OffsetCommitResponsePartition,
     OffsetCommitResponseTopic,
 };
-use crate::wire::offset_fetch::{
+use klog_wire::offset_fetch::{
     OffsetFetchRequest, OffsetFetchResponse, OffsetFetchResponseGroup,
     OffsetFetchResponsePartition, OffsetFetchResponseTopic,
 };
@@ -66,7 +66,7 @@ async fn moving_or_loading_coordinator_is_looked_up_again() {
         .serve::<OffsetFetchRequest>(9, move |request| {
             asked.fetch_add(1, Ordering::Relaxed);
             let error_code = responses.remove(0).to_wire();
-            let one = |group: crate::wire::offset_fetch::OffsetFetchRequestGroup| {
+            let one = |group: klog_wire::offset_fetch::OffsetFetchRequestGroup| {
                 let group_id = group.group_id;
                 OffsetFetchResponseGroup { group_id, error_code, ..Default::default() }
             };
@@ -90,12 +90,12 @@ async fn loading_coordinator_fails_the_call_at_the_timeout() {
     let admin = MockBroker::default()
         .serve::<FindCoordinatorRequest>(6, coordinator(vec![]))
         .serve::<DeleteGroupsRequest>(2, |request| {
-            let one = |group_id| crate::wire::delete_groups::DeletableGroupResult {
+            let one = |group_id| klog_wire::delete_groups::DeletableGroupResult {
                 group_id,
                 error_code: ErrorCode::CoordinatorLoadInProgress.to_wire(),
                 ..Default::default()
             };
-            crate::wire::delete_groups::DeleteGroupsResponse {
+            klog_wire::delete_groups::DeleteGroupsResponse {
                 results: request.groups_names.into_iter().map(one).collect(),
                 ..Default::default()
             }

@@ -6,9 +6,9 @@ use super::super::super::error::ClientError;
 use super::super::super::handle::Purpose;
 use super::super::{Admin, millis};
 use super::{OpenTransaction, PerId};
-use crate::base::ErrorCode;
-use crate::wire::init_producer_id::InitProducerIdRequest;
-use crate::wire::write_txn_markers::{
+use klog_base::ErrorCode;
+use klog_wire::init_producer_id::InitProducerIdRequest;
+use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
 };
 

@@ -6,8 +6,8 @@ use super::super::super::coordinator::CoordinatorType;
 use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::{PerId, TransactionState};
-use crate::base::{Millis, TopicName};
-use crate::wire::describe_transactions::{self as wire, DescribeTransactionsRequest};
+use klog_base::{Millis, TopicName};
+use klog_wire::describe_transactions::{self as wire, DescribeTransactionsRequest};
 
 /// A transactional id with its open or last transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]

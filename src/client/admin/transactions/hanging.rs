@@ -7,7 +7,7 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::super::partitions::ActiveProducer;
 use super::{TransactionDescription, TransactionFilter};
-use crate::base::{ErrorCode, Millis, TopicName};
+use klog_base::{ErrorCode, Millis, TopicName};
 
 /// Most partitions or producers in one request.
 const AT_ONCE: usize = 500;

@@ -8,7 +8,7 @@ use super::super::super::error::ClientError;
 use super::super::super::handle::Purpose;
 use super::super::text_enum::text_enum;
 use super::super::{Admin, refuse_filters};
-use crate::wire::list_transactions::{ListTransactionsRequest, ListTransactionsResponse};
+use klog_wire::list_transactions::{ListTransactionsRequest, ListTransactionsResponse};
 
 /// First version of ListTransactions with a filter by duration.
 const WITH_DURATION: i16 = 1;

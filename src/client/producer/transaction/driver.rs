@@ -15,7 +15,7 @@ use super::super::ProducerShared;
 use super::Transaction;
 use super::manager::{NextAction, Step, StepResult};
 use super::requests::{self, RequestContext};
-use crate::net::RequestConnection;
+use klog_net::RequestConnection;
 
 /// First pauses while the coordinator still completes a transaction; Kafka's producer uses the same
 /// value.

@@ -1,6 +1,6 @@
 //! How a transactional producer reacts to error codes; the same as Kafka's producer. Pure.
 
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 /// The requests of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::super::super::group_offsets::CommittedOffset;
 use super::manager::{CoordinatorFeatures, NextAction, Step, StepResult};
 use super::*;
-use crate::client::producer::window::ProducerIdAndEpoch;
+use crate::producer::window::ProducerIdAndEpoch;
 
 pub(super) fn key(partition: i32) -> TopicPartition {
     TopicPartition::from_wire("t", partition).unwrap()

@@ -32,9 +32,9 @@ use super::produce_request;
 use super::queue::{Batch, Queue};
 use super::window::Window;
 use super::{Delivery, Producer, ProducerShared, Totals};
-use crate::base::{ErrorCode, TopicPartition};
-use crate::net::RequestConnection;
-use crate::wire::produce::ProduceRequest;
+use klog_base::{ErrorCode, TopicPartition};
+use klog_net::RequestConnection;
+use klog_wire::produce::ProduceRequest;
 
 /// The group membership for which a transaction commits offsets. The coordinator refuses them once
 /// the member has left that generation (KIP-447).
@@ -155,7 +155,7 @@ impl TransactionalProducer {
     /// `Abortable` if the member has lost its partitions; `TimedOut`, after which the offsets may
     /// or may not be part of the transaction; `OutOfTurn`; the error that ended the producer.
     ///
-    /// [`GroupConsumer::group_metadata`]: crate::client::GroupConsumer::group_metadata
+    /// [`GroupConsumer::group_metadata`]: crate::GroupConsumer::group_metadata
     pub async fn send_offsets(
         &self,
         offsets: GroupOffsets,

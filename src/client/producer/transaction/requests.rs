@@ -10,13 +10,13 @@ use super::super::super::group_offsets::{CommittedOffset, GroupOffsets};
 use super::super::window::ProducerIdAndEpoch;
 use super::GroupMetadata;
 use super::manager::{CoordinatorFeatures, Step, StepResult, TransactionVersion};
-use crate::base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
-use crate::net::RequestConnection;
-use crate::wire::add_offsets_to_txn::AddOffsetsToTxnRequest;
-use crate::wire::add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic};
-use crate::wire::end_txn::EndTxnRequest;
-use crate::wire::init_producer_id::InitProducerIdRequest;
-use crate::wire::txn_offset_commit::{
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use klog_net::RequestConnection;
+use klog_wire::add_offsets_to_txn::AddOffsetsToTxnRequest;
+use klog_wire::add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic};
+use klog_wire::end_txn::EndTxnRequest;
+use klog_wire::init_producer_id::InitProducerIdRequest;
+use klog_wire::txn_offset_commit::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{Admin, Reassignment, ReplicaMove};
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{Admin, Reassignment, ReplicaMove};
 use serde::Serialize;
 
 use super::MoveOptions;

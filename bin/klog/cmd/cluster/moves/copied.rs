@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::client::Admin;
+use klog_client::Admin;
 
 use super::plan::Move;
 use crate::output::{Progress, count};

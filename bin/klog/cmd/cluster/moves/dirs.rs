@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use klog::client::{Admin, LogDir, LogDirPartition};
+use klog_client::{Admin, LogDir, LogDirPartition};
 use serde::Serialize;
 
 use super::MoveOptions;

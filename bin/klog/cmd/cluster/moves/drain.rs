@@ -1,6 +1,6 @@
 //! `klog cluster drain`
 
-use klog::client::{Admin, Reassignment};
+use klog_client::{Admin, Reassignment};
 
 use super::inventory::Inventory;
 use super::plan::Plan;

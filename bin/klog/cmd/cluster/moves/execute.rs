@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klog::base::TopicName;
-use klog::client::Admin;
+use klog_base::TopicName;
+use klog_client::Admin;
 use tokio::time::Instant;
 
 use super::copied::Copied;

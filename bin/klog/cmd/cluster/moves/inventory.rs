@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::base::TopicName;
-use klog::client::{Admin, Reassignment, RegisteredBroker};
+use klog_base::TopicName;
+use klog_client::{Admin, Reassignment, RegisteredBroker};
 
 use crate::cluster::{self, Partition};
 use crate::cmd::cluster::placement::{Broker, Replicas};

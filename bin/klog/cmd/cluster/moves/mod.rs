@@ -13,7 +13,7 @@ mod resize;
 mod throttle;
 mod topic;
 
-use klog::client::Admin;
+use klog_client::Admin;
 
 pub use self::drain::{Args as DrainArgs, run as drain};
 use self::execute::Execution;

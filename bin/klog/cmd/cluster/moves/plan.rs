@@ -1,6 +1,6 @@
 //! The partitions to move, with the bytes to copy.
 
-use klog::client::ReplicaMove;
+use klog_client::ReplicaMove;
 use serde::Serialize;
 
 use super::inventory::Placed;

@@ -1,7 +1,7 @@
 //! `klog cluster remove`
 
 use anyhow::Context as _;
-use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
 
 use super::drain::moves_off;
 use super::inventory::Inventory;

@@ -1,7 +1,7 @@
 //! Changes the number of a topic's replicas: `klog topics alter -r`.
 
-use klog::base::TopicName;
-use klog::client::Admin;
+use klog_base::TopicName;
+use klog_client::Admin;
 
 use super::inventory::Inventory;
 use super::plan::Plan;

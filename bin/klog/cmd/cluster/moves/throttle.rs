@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use klog::client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
 
 use super::plan::Plan;
 use crate::connect::explain;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use klog::client::Admin;
+use klog_client::Admin;
 
 use super::inventory::Inventory;
 use super::plan::Plan;
@@ -70,7 +70,7 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         return dirs::run(&admin, &selected, target, &args.options, shows_progress).await;
     }
     if args.cancel {
-        let wanted = |it: &klog::client::Reassignment| {
+        let wanted = |it: &klog_client::Reassignment| {
             it.topic == **topic && selected.iter().any(|(_, number)| *number == it.partition)
         };
         return cancel::cancel(&admin, &args.options, wanted).await;

@@ -1,7 +1,7 @@
 //! Adds a voter to the quorum, or removes one.
 
 use anyhow::Context as _;
-use klog::client::{
+use klog_client::{
     Admin, ClientError, ConnectionError, QuorumDescription, QuorumEndpoint, QuorumReplica,
 };
 use serde::Serialize;
@@ -100,7 +100,7 @@ pub async fn remove(
 }
 
 /// The directory id of a voter that the quorum can do without.
-pub async fn removable(admin: &Admin, id: i32) -> anyhow::Result<klog::base::TopicId> {
+pub async fn removable(admin: &Admin, id: i32) -> anyhow::Result<klog_base::TopicId> {
     let quorum = describe(admin).await?;
     let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else {
         let error = anyhow::anyhow!("node {id} is no voter");
@@ -114,7 +114,7 @@ pub async fn removable(admin: &Admin, id: i32) -> anyhow::Result<klog::base::Top
 }
 
 /// A quorum with a fixed set of voters has no directory ids.
-fn known_directory(replica: &QuorumReplica) -> anyhow::Result<klog::base::TopicId> {
+fn known_directory(replica: &QuorumReplica) -> anyhow::Result<klog_base::TopicId> {
     replica.directory_id.ok_or_else(|| {
         let error = anyhow::anyhow!("the voters of this cluster are fixed in its configuration");
         advise(error, "`klog cluster features --set kraft.version=1` allows changes")

@@ -1,6 +1,6 @@
 //! The nodes that read the metadata log.
 
-use klog::client::{Admin, QuorumDescription, QuorumReplica};
+use klog_client::{Admin, QuorumDescription, QuorumReplica};
 use serde::Serialize;
 
 use crate::cmd::cluster::address;

@@ -6,7 +6,7 @@ mod list;
 pub use self::change::removable;
 
 use clap::ValueEnum;
-use klog::client::{Admin, ClientError, ConnectionError, QuorumDescription};
+use klog_client::{Admin, ClientError, ConnectionError, QuorumDescription};
 
 use self::change::Voter;
 use crate::admin_args::{Change, Common, admin};

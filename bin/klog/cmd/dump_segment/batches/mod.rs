@@ -5,8 +5,8 @@ mod row;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use klog::forensics::{ScanItem, SegmentFile, SegmentReader, StopAt};
-use klog::os::Os;
+use klog_forensics::{ScanItem, SegmentFile, SegmentReader, StopAt};
+use klog_os::Os;
 
 use row::BatchRow;
 

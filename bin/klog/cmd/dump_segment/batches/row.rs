@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use klog::forensics::{Gap, ScannedBatch, SegmentFile, header_mismatch};
-use klog::record::TimestampType;
+use klog_forensics::{Gap, ScannedBatch, SegmentFile, header_mismatch};
+use klog_record::TimestampType;
 use serde::Serialize;
 
 use crate::cmd::dump_segment::damage::words;

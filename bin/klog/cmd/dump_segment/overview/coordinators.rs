@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::{Offset, TopicPartition};
-use klog::forensics::overview::Overview;
+use klog_base::{Offset, TopicPartition};
+use klog_forensics::overview::Overview;
 use serde::Serialize;
 
 use super::section;
@@ -91,8 +91,8 @@ pub(super) fn groups(overview: &Overview, format: ListFormat) -> anyhow::Result<
 
 /// End offset of a partition in this directory.
 fn end_of(ends: &BTreeMap<TopicPartition, Offset>, topic: &str, partition: i32) -> Option<i64> {
-    let topic = klog::base::TopicName::new(topic).ok()?;
-    let partition = klog::base::PartitionIndex::from_wire(partition)?;
+    let topic = klog_base::TopicName::new(topic).ok()?;
+    let partition = klog_base::PartitionIndex::from_wire(partition)?;
     ends.get(&TopicPartition { topic, partition }).map(|end| end.get())
 }
 

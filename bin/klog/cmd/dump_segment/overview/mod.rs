@@ -3,13 +3,13 @@
 mod coordinators;
 mod topics;
 
-use klog::log::file_names::LOCK;
+use klog_log::file_names::LOCK;
 use std::path::Path;
 
-use klog::forensics::overview::{Overview, OverviewOptions, PartitionView};
-use klog::forensics::{SegmentReader, Segments, partition_dirs};
-use klog::log::MetaPropertiesFile;
-use klog::os::{Disk, Os};
+use klog_forensics::overview::{Overview, OverviewOptions, PartitionView};
+use klog_forensics::{SegmentReader, Segments, partition_dirs};
+use klog_log::MetaPropertiesFile;
+use klog_os::{Disk, Os};
 use serde::Serialize;
 
 use super::Args;
@@ -44,7 +44,7 @@ pub fn run(
 
 fn read(args: &Args, log: &LogArgs, disk: &dyn Disk, path: &Path) -> anyhow::Result<Overview> {
     let folders = partition_dirs(disk, path)?;
-    let wanted = |folder: &klog::forensics::PartitionDir| args.filters.selects(folder);
+    let wanted = |folder: &klog_forensics::PartitionDir| args.filters.selects(folder);
     let mut total = 0;
     for folder in folders.iter().filter(|folder| wanted(folder)) {
         total +=

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog::forensics::overview::{Overview, PartitionView};
+use klog_forensics::overview::{Overview, PartitionView};
 use serde::Serialize;
 
 use super::section;

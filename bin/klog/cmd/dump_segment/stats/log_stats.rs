@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klog::forensics::Stats;
+use klog_forensics::Stats;
 use serde::Serialize;
 
 use crate::cmd::dump_segment::sources::LogSource;

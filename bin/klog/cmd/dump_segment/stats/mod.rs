@@ -5,11 +5,11 @@ mod page;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use klog::base::{in_parallel, threads_each};
-use klog::forensics::{
+use klog_base::{in_parallel, threads_each};
+use klog_forensics::{
     ScanItem, SegmentFile, SegmentReader, Segments, Stats, StopAt, header_mismatch,
 };
-use klog::os::Disk;
+use klog_os::Disk;
 
 use log_stats::{LogStats, Segment};
 

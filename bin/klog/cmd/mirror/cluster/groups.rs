@@ -1,7 +1,7 @@
 //! Commits translated offsets on the target cluster.
 
-use klog::base::ErrorCode;
-use klog::client::{Admin, ClientError, GroupOffsets};
+use klog_base::ErrorCode;
+use klog_client::{Admin, ClientError, GroupOffsets};
 
 use super::super::failure::{failed, is_denied, note_once};
 use super::super::topic::Groups;

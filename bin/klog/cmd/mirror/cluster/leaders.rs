@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klog::base::{ErrorCode, TopicId, TopicName};
-use klog::client::{Admin, Client, ClientError, Isolation, OffsetSpec, TopicDescription};
-use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_client::{Admin, Client, ClientError, Isolation, OffsetSpec, TopicDescription};
+use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
 
 use super::super::failure::{failed, refused, transient};
 use super::super::topic::{Extent, ROUND_BYTES, named};

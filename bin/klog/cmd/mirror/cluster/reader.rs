@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog::base::TopicName;
-use klog::client::{Client, ConfigSource, Isolation};
+use klog_base::TopicName;
+use klog_client::{Client, ConfigSource, Isolation};
 
 use super::super::batches::committed;
 use super::super::failure::{failed, is_denied, note_once};
@@ -48,7 +48,7 @@ impl Reader {
             let policy = entries.find(|it| it.name == "cleanup.policy");
             let policy = policy.and_then(|entry| entry.value.as_deref());
             // A topic that is compacted by the default of its brokers has to stay compacted.
-            let is_copied = |entry: &&klog::client::ConfigEntry| {
+            let is_copied = |entry: &&klog_client::ConfigEntry| {
                 entry.source == ConfigSource::Topic
                     || (entry.name == "cleanup.policy" && policy != Some("delete"))
             };

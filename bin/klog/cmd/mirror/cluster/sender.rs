@@ -5,12 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use anyhow::anyhow;
-use klog::base::ErrorCode;
-use klog::client::ConnectionError;
-use klog::net::PendingResponse;
-use klog::record::{Batch, BatchProducer, HEADER_LEN};
-use klog::wire::Records;
-use klog::wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use klog_base::ErrorCode;
+use klog_client::ConnectionError;
+use klog_net::PendingResponse;
+use klog_record::{Batch, BatchProducer, HEADER_LEN};
+use klog_wire::Records;
+use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
 use super::super::batches::header_of;
 use super::super::failure::{failed, refused, transient};

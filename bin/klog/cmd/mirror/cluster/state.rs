@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{ErrorCode, InvalidTopicName, TopicName, with_causes};
-use klog::client::{
+use klog_base::{ErrorCode, InvalidTopicName, TopicName, with_causes};
+use klog_client::{
     Client, ErrorClass, Isolation, NewTopic, ProduceError, ProducerConfig, ProducerRecord,
     TransactionError, TransactionalProducer,
 };
-use klog::record::Record;
+use klog_record::Record;
 use serde::{Deserialize, Serialize};
 
 use super::super::batches::{committed, decode};

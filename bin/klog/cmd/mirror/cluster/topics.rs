@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use klog::base::{ErrorCode, TopicName};
-use klog::client::{ConfigEntry, ConfigResource, NewTopic};
+use klog_base::{ErrorCode, TopicName};
+use klog_client::{ConfigEntry, ConfigResource, NewTopic};
 
 use super::super::failure::{failed, is_denied, note_once, transient};
 use super::super::topic::Topic;

@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{ErrorCode, TopicId, TopicName};
-use klog::client::{Admin, Client, Isolation};
-use klog::record::BatchHeader;
-use klog::wire::init_producer_id::InitProducerIdRequest;
+use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_client::{Admin, Client, Isolation};
+use klog_record::BatchHeader;
+use klog_wire::init_producer_id::InitProducerIdRequest;
 
 use super::super::batches::repack;
 use super::super::failure::{failed, refused, source_recreated, transient};
@@ -286,7 +286,7 @@ impl Writer {
                     Ok(header) if left.remove(&fetched.partition).is_some() => {
                         headers.insert(fetched.partition, header);
                     }
-                    Err(klog::record::BatchError::Magic { .. }) => {
+                    Err(klog_record::BatchError::Magic { .. }) => {
                         return Err(foreign(&fetched.partition));
                     }
                     Ok(_) | Err(_) => {}

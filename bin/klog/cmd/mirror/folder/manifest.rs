@@ -6,7 +6,7 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{TopicId, TopicName, decode_text};
+use klog_base::{TopicId, TopicName, decode_text};
 use serde::{Deserialize, Serialize};
 
 use super::super::topic::named;

@@ -6,9 +6,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{TopicId, TopicName};
-use klog::client::CommittedOffset;
-use klog::record::{Batch, BatchHeader, HEADER_LEN};
+use klog_base::{TopicId, TopicName};
+use klog_client::CommittedOffset;
+use klog_record::{Batch, BatchHeader, HEADER_LEN};
 
 use super::super::batches::committed;
 use super::super::topic::{

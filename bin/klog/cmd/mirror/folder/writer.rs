@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
-use klog::record::{Batch, BatchProducer, HEADER_LEN};
+use klog_record::{Batch, BatchProducer, HEADER_LEN};
 
 use super::super::batches::header_of;
 use super::super::failure::source_recreated;

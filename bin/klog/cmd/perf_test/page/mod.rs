@@ -10,7 +10,7 @@ mod pair;
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog::perf::{Histogram, Point, Summary};
+use klog_perf::{Histogram, Point, Summary};
 
 use self::axis::{Axis, nines};
 use self::chart::{Series, draw, legend};

@@ -9,11 +9,11 @@ use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use klog::base::{BrokerId, quoted};
-use klog::config::{Listener, parse_properties};
-use klog::log::file_names::META_PROPERTIES;
-use klog::os::Os;
-use klog::quorum::{NewNode, format};
+use klog_base::{BrokerId, quoted};
+use klog_config::{Listener, parse_properties};
+use klog_log::file_names::META_PROPERTIES;
+use klog_os::Os;
+use klog_quorum::{NewNode, format};
 
 use super::shared::{BROKERS, Shared};
 use crate::cmd::serve::neighbours::{controller_address, listeners};

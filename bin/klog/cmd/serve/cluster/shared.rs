@@ -3,9 +3,9 @@
 //! at each start.
 
 use anyhow::anyhow;
-use klog::base::TopicId;
-use klog::config::{BrokerConfig, Listener, SecurityProtocol};
-use klog::os::Os;
+use klog_base::TopicId;
+use klog_config::{BrokerConfig, Listener, SecurityProtocol};
+use klog_os::Os;
 
 use super::folder::{Addresses, CONTROLLER, HOST};
 use crate::cmd::serve::args::Args;

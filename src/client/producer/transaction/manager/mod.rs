@@ -21,7 +21,7 @@ use super::super::window::ProducerIdAndEpoch;
 use super::GroupMetadata;
 use super::error_action::is_fatal_to_records;
 use super::{AbortCause, TransactionError};
-use crate::base::{ErrorCode, TopicPartition};
+use klog_base::{ErrorCode, TopicPartition};
 
 pub(in super::super) use step::DropPolicy;
 pub(super) use step::{CoordinatorFeatures, NextAction, Step, StepResult, TransactionVersion};

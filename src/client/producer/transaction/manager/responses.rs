@@ -5,7 +5,7 @@ use super::super::super::window::ProducerIdAndEpoch;
 use super::super::AbortCause;
 use super::super::error_action::{ErrorAction, most_severe};
 use super::{ManagerState, NextAction, Step, StepResult, TransactionManager, TransactionVersion};
-use crate::base::ErrorCode;
+use klog_base::ErrorCode;
 
 impl TransactionManager {
     /// Handles the result of a step.

@@ -5,7 +5,7 @@ use super::super::super::super::group_offsets::GroupOffsets;
 use super::super::super::window::ProducerIdAndEpoch;
 use super::super::GroupMetadata;
 use super::super::error_action::RequestKind;
-use crate::base::{ErrorCode, TopicPartition};
+use klog_base::{ErrorCode, TopicPartition};
 
 /// The protocol, by the cluster's level of `transaction.txn_version`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,6 @@
 use std::io::Write as _;
 
 use super::RecordView;
-use crate::values::unescape;
 
 /// A parsed template.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,6 +118,36 @@ fn headers(out: &mut Vec<u8>, record: &RecordView<'_>, null_marker: &[u8]) {
         out.extend_from_slice(key);
         out.push(b'=');
         out.extend_from_slice(value.unwrap_or(null_marker));
+    }
+}
+
+/// Replaces the escapes `\n \t \r \0 \\ \xHH` by their bytes.
+pub fn unescape(text: &str) -> Result<Vec<u8>, String> {
+    let mut out = Vec::with_capacity(text.len());
+    let mut rest = text.bytes();
+    while let Some(byte) = rest.next() {
+        if byte != b'\\' {
+            out.push(byte);
+            continue;
+        }
+        out.push(match rest.next() {
+            Some(b'n') => b'\n',
+            Some(b't') => b'\t',
+            Some(b'r') => b'\r',
+            Some(b'0') => 0,
+            Some(b'\\') => b'\\',
+            Some(b'x') => hex(rest.next(), rest.next())?,
+            _ => return Err(r"write an escape as \n, \t, \r, \0, \\ or \xHH".to_owned()),
+        });
+    }
+    Ok(out)
+}
+
+fn hex(high: Option<u8>, low: Option<u8>) -> Result<u8, String> {
+    let digit = |byte: Option<u8>| byte.and_then(|b| char::from(b).to_digit(16));
+    match (digit(high), digit(low)) {
+        (Some(high), Some(low)) => Ok((high * 16 + low) as u8),
+        _ => Err(r"\x needs two hex digits, for example \x1f".to_owned()),
     }
 }
 

@@ -1,20 +1,18 @@
-//! Reads and writes records as text: lossless JSON, templates and plain lines.
+//! Records as text, for `produce`, `consume` and `dump-segment`: lossless JSON, templates and plain
+//! lines. Pure: no I/O.
 
 mod json_in;
 #[cfg(test)]
 mod json_in_tests;
 pub mod json_out;
+pub mod lines;
 mod plain;
-mod printable;
-mod query;
 mod template;
 
 pub use json_in::{Timestamp, explain_json_error, parse_json};
-pub use json_out::write_json;
+pub use json_out::{Decoded, Origin, write_json};
 pub use plain::Plain;
-pub use printable::{printable, printable_message};
-pub use query::{Query, QueryInput, indented};
-pub use template::Template;
+pub use template::{Template, unescape};
 
 /// A record to print. Borrows from the fetched batch.
 #[derive(Clone, Debug, Default)]

@@ -4,8 +4,8 @@ use jaq_core::load::{self, Arena, File, Loader};
 use jaq_core::{Compiler, Ctx, Filter, ValT as _, Vars, data};
 use jaq_json::Val;
 
-use super::RecordView;
-use super::json_out::{embedded, field, write_headers, write_place};
+use klog_text::RecordView;
+use klog_text::json_out::{embedded, field, write_headers, write_place};
 
 type Data = data::JustLut<Val>;
 
@@ -22,7 +22,7 @@ impl QueryInput {
         for (name, bytes) in [("key", record.key), ("value", record.value)] {
             scratch.push(b',');
             let json = bytes.map(|it| it.strip_prefix(b"\xef\xbb\xbf").unwrap_or(it));
-            match json.filter(|json| klog::schema::json::checked(json).is_ok()) {
+            match json.filter(|json| klog_schema::json::checked(json).is_ok()) {
                 Some(json) => embedded(scratch, name, json),
                 None => field(scratch, name, bytes),
             }
@@ -102,7 +102,7 @@ fn fault(error: &load::Error<&str>) -> Option<String> {
 
 /// JSON on several lines, with the order of its keys and the digits of its numbers.
 pub fn indented(json: &str) -> Option<Vec<u8>> {
-    klog::schema::json::checked(json.as_bytes()).ok()?;
+    klog_schema::json::checked(json.as_bytes()).ok()?;
     let value = jaq_json::read::parse_single(json.as_bytes()).ok()?;
     let style =
         jaq_json::write::Pp { indent: Some("  ".into()), sep_space: true, ..Default::default() };

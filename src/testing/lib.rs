@@ -5,6 +5,7 @@
 //! do not see each other's topics. It starts and stops in a fraction of a second.
 //!
 //! ```
+//! # mod klog { pub use {klog_client as client, klog_testing as testing}; }
 //! use klog::client::{Admin, Client};
 //! use klog::testing::Broker;
 //!
@@ -25,10 +26,10 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::sync::oneshot;
 
-use crate::base::with_causes;
-use crate::broker::{self, Loggers};
-use crate::config::{BrokerConfig, Entry, Source};
-use crate::os::Os;
+use klog_base::with_causes;
+use klog_broker::{self, Loggers};
+use klog_config::{BrokerConfig, Entry, Source};
+use klog_os::Os;
 
 /// How long requests under way may keep a broker from stopping.
 const STOPS_WITHIN: Duration = Duration::from_secs(10);
@@ -58,6 +59,7 @@ impl Broker {
     /// Starts a broker with these settings, by their names in `server.properties`.
     ///
     /// ```
+    /// # mod klog { pub use klog_testing as testing; }
     /// let broker = klog::testing::Broker::start_with(&[
     ///     ("num.partitions", "3"),
     ///     ("auto.create.topics.enable", "false"),

@@ -3,10 +3,19 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use klog::schema::framing::SchemaId;
+use klog_schema::framing::SchemaId;
 
 use super::RecordView;
-use crate::schemas::{Decoded, Origin};
+
+/// Where the schema of a decoded key or value came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    Registry(SchemaId),
+    File,
+}
+
+/// For the key and the value: `Some` if it has become JSON.
+pub type Decoded = [Option<Origin>; 2];
 
 /// Appends the record's JSON, without a line end. Bytes that are not UTF-8 go into `…_base64`
 /// fields.

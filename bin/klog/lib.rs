@@ -1,0 +1,49 @@
+//! The `klog` command line: reads arguments, calls the library, prints. Only this crate knows clap,
+//! indicatif and anyhow.
+//!
+//! [`cli`] declares the commands, and [`cmd`] runs them. [`values`] parses the values of options,
+//! [`output`] prints, [`exit`] turns errors into messages and exit codes, and [`connect`] connects a client.
+
+mod admin_args;
+mod bucket;
+mod cli;
+mod client_args;
+mod cluster;
+mod cmd;
+mod complete;
+mod connect;
+mod exit;
+mod logging;
+mod other_tools;
+mod output;
+mod producer_args;
+mod profile;
+mod reach;
+mod schemas;
+mod security;
+mod selection;
+mod signals;
+mod survey;
+mod values;
+
+use std::process::ExitCode;
+
+/// Runs the command of this process's arguments.
+pub fn main() -> ExitCode {
+    if std::env::args_os().any(|arg| arg == "serve") {
+        disable_huge_pages();
+    }
+    exit::install_panic_message();
+    match std::panic::catch_unwind(|| cli::run(std::env::args_os())) {
+        Ok(code) => code,
+        Err(_) => exit::Kind::Internal.into(),
+    }
+}
+
+/// Saves memory in a broker. The allocator asks for huge pages, and each of them occupies 2 MiB
+/// from its first byte on. Producers and consumers keep huge pages: their large buffers are faster
+/// with them.
+fn disable_huge_pages() {
+    // If the kernel refuses, the broker only needs more memory.
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
+}

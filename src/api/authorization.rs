@@ -1,0 +1,25 @@
+//! The guards of requests. Each request has a [`Guarded`] implementation: from its row in the table
+//! of APIs, or beside its handler.
+
+pub use crate::authorization::*;
+
+use klog_node::Call;
+use klog_node::dispatch::Handler;
+use klog_server::Reply;
+use klog_wire::Request;
+
+/// A request whose rights are known.
+pub trait Guarded: Request {
+    /// Takes out of the request what the client may not do.
+    fn authorize(&mut self, access: &Access) -> Checked<Self::Response>;
+
+    /// How often the request repeats a resource whose description is much longer than its name.
+    fn repetitions(&self) -> usize {
+        0
+    }
+}
+
+/// Puts a request's guard in front of its handler.
+pub fn guarded<R: Guarded>(handle: fn(Call<R>) -> Reply<R::Response>) -> Handler<R> {
+    Handler { repetitions: R::repetitions, authorize: R::authorize, handle }
+}
