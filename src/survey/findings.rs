@@ -1,20 +1,33 @@
 //! Descriptions of a cluster's problems.
 
+use klog_base::count;
+
 use super::Controllers;
 use super::nodes::{NodeRow, State};
 use super::partitions::{Lack, PartitionRow};
-use crate::exit::advise;
-use crate::output::count;
 
 /// More nodes than these are only counted.
 const NAMED: usize = 3;
 
-/// The error of a cluster with a problem: the worst first.
+/// The problems of a cluster.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{}", .problems.join("; "))]
+pub struct Unhealthy {
+    /// The worst first.
+    pub problems: Vec<String>,
+    pub lacks_controller: bool,
+    /// Whether the cluster has elected no leader for some partition.
+    pub lacks_leader: bool,
+    /// The first node with a problem.
+    pub node: Option<NodeRow>,
+}
+
+/// The problems of a cluster, if it has any.
 pub fn error(
     controllers: &Controllers,
     nodes: &[NodeRow],
     partitions: &[PartitionRow],
-) -> Option<anyhow::Error> {
+) -> Option<Unhealthy> {
     let mut found = Vec::new();
     if matches!(controllers, Controllers::Missing) {
         found.push("no controller is active".to_owned());
@@ -34,26 +47,11 @@ pub fn error(
         let is = if under == 1 { "is" } else { "are" };
         found.push(format!("{} {is} under-replicated", count(under, "partition")));
     }
-    if found.is_empty() {
-        return None;
-    }
-    let error = anyhow::anyhow!(found.join("; "));
-    let first =
-        wrong.first().map_or(String::new(), |node| format!("start node {} again. ", node.node));
-    let hint = if matches!(controllers, Controllers::Missing) {
-        Some(format!(
-            "{first}If most controllers are lost for good, `klog cluster recover --data-dir DIR` goes on with one"
-        ))
-    } else if partitions.iter().any(|row| row.leader.is_none()) {
-        Some(format!(
-            "{first}If the replicas with all records are lost for good, `klog cluster elect --unclean` goes on with the others"
-        ))
-    } else {
-        wrong.first().map(|node| hint(node))
-    };
-    Some(match hint {
-        Some(hint) => advise(error, hint),
-        None => error,
+    (!found.is_empty()).then(|| Unhealthy {
+        problems: found,
+        lacks_controller: matches!(controllers, Controllers::Missing),
+        lacks_leader: partitions.iter().any(|row| row.leader.is_none()),
+        node: wrong.first().copied().cloned(),
     })
 }
 
@@ -69,22 +67,4 @@ pub fn about(node: &NodeRow) -> Option<String> {
         }
         State::DiskFailed => format!("node {id} has a failed log directory"),
     })
-}
-
-fn hint(node: &NodeRow) -> String {
-    let id = node.node;
-    match node.state {
-        State::Unreachable => {
-            "the node has stopped or hangs, or clients cannot reach its advertised.listeners".into()
-        }
-        State::DiskFailed => format!("the log of node {id} names the directory"),
-        State::Offline if node.is_only_controller() => {
-            format!("start node {id} again, or `klog cluster quorum remove {id}` removes it")
-        }
-        State::Online | State::Observer | State::Unknown | State::Fenced | State::Offline => {
-            format!(
-                "start node {id} again, or `klog cluster drain {id}` gives its replicas to others"
-            )
-        }
-    }
 }

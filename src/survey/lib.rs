@@ -3,10 +3,12 @@
 //!
 //! A [`Survey`] has nodes, controllers and partitions; [`nodes`], [`partitions`], [`voters`] and
 //! [`findings`] judge them. [`probe`] examines a single address, [`settings`] reads configs and
-//! ACLs, and [`offsets`] reads the offsets of partitions and groups.
+//! ACLs, and [`offsets`] reads the offsets of partitions and groups. [`lookup`] reads a few
+//! topics and offsets without a survey.
 
 mod certificates;
 pub mod findings;
+pub mod lookup;
 pub mod nodes;
 pub mod offsets;
 pub mod partitions;
@@ -24,9 +26,6 @@ use klog_client::{
 };
 use tokio::task::JoinSet;
 use tokio::time::Instant;
-
-use crate::connect::explain;
-use crate::output::Progress;
 
 /// The longest wait for a node.
 pub const PATIENCE: Duration = Duration::from_secs(5);
@@ -73,7 +72,7 @@ impl Survey {
         client: &Client,
         patient: &Client,
         within: Duration,
-    ) -> anyhow::Result<Survey> {
+    ) -> Result<Survey, ClientError> {
         Survey::gather(client, patient, within.min(PATIENCE), Some(ELECTION)).await
     }
 
@@ -87,7 +86,7 @@ impl Survey {
         patient: &Client,
         within: Duration,
         are_hidden: bool,
-    ) -> anyhow::Result<Survey> {
+    ) -> Result<Survey, ClientError> {
         Survey::gather(client, patient, within, (!are_hidden).then_some(Duration::ZERO)).await
     }
 
@@ -97,9 +96,9 @@ impl Survey {
         patient: &Client,
         within: Duration,
         election: Option<Duration>,
-    ) -> anyhow::Result<Survey> {
+    ) -> Result<Survey, ClientError> {
         let (admin, patient) = (&Admin::new(client), &Admin::new(patient));
-        let brokers = admin.describe_brokers().await.map_err(explain)?;
+        let brokers = admin.describe_brokers().await?;
         let of_controllers = async {
             let Some(election) = election else { return (Controllers::Hidden, Vec::new()) };
             let (controllers, moving) = tokio::join!(
@@ -114,7 +113,7 @@ impl Survey {
             admin.describe_all_topics(),
             answers(admin, &brokers, within)
         );
-        Ok(Survey { brokers, controllers, topics: topics.map_err(explain)?, moving, answers })
+        Ok(Survey { brokers, controllers, topics: topics?, moving, answers })
     }
 
     pub fn quorum(&self) -> Option<&QuorumDescription> {
@@ -215,16 +214,4 @@ async fn at_once<T: Send + 'static>(
     futures: impl Iterator<Item = impl Future<Output = T> + Send + 'static>,
 ) -> Vec<T> {
     JoinSet::from_iter(futures).join_all().await
-}
-
-/// Awaits `work` behind a spinner, if a spinner is `shown`.
-pub async fn with_spinner<T>(shown: bool, label: &str, work: impl Future<Output = T>) -> T {
-    let (progress, begun) = (Progress::of_time(shown, None), Instant::now());
-    tokio::pin!(work);
-    loop {
-        match tokio::time::timeout(Duration::from_millis(100), &mut work).await {
-            Ok(done) => return done,
-            Err(_) => progress.time_goes(begun.elapsed(), || label.to_owned()),
-        }
-    }
 }

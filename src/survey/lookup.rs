@@ -1,12 +1,9 @@
-//! Requests to the cluster that several commands share.
+//! Looks up single topics, their partitions and their offsets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Admin, ClientError, Isolation, ListedOffset, OffsetSpec, TopicDescription};
-
-use crate::connect::explain;
 
 /// A topic-partition.
 pub type Partition = (TopicName, i32);
@@ -14,13 +11,30 @@ pub type Partition = (TopicName, i32);
 /// Offsets by partition.
 pub type Offsets = BTreeMap<Partition, ListedOffset>;
 
+/// A failure of [`offsets`].
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum OffsetsError {
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error("cannot read the offsets of {topic}[{partition}]")]
+    Partition {
+        topic: TopicName,
+        partition: i32,
+        #[source]
+        cause: ClientError,
+    },
+}
+
 /// Describes topics.
 ///
 /// # Errors
 /// If a topic does not exist.
-pub async fn describe(admin: &Admin, names: &[TopicName]) -> anyhow::Result<Vec<TopicDescription>> {
-    let described = admin.describe_topics(names).await.map_err(explain)?;
-    described.into_iter().map(|(_, topic)| topic.map_err(explain)).collect()
+pub async fn describe(
+    admin: &Admin,
+    names: &[TopicName],
+) -> Result<Vec<TopicDescription>, ClientError> {
+    let described = admin.describe_topics(names).await?;
+    described.into_iter().map(|(_, topic)| topic).collect()
 }
 
 /// The partitions of a topic: those in `only`, or all if it is empty.
@@ -31,13 +45,13 @@ pub async fn partitions_of(
     admin: &Admin,
     topic: &TopicName,
     only: &[i32],
-) -> anyhow::Result<Vec<Partition>> {
+) -> Result<Vec<Partition>, ClientError> {
     let described = describe(admin, std::slice::from_ref(topic)).await?;
     let existing: Vec<i32> =
         described.iter().flat_map(|t| &t.partitions).map(|p| p.partition).collect();
     if let Some(missing) = only.iter().find(|wanted| !existing.contains(wanted)) {
         let (topic, count) = (topic.clone(), existing.len());
-        return Err(explain(ClientError::UnknownPartition { topic, partition: *missing, count }));
+        return Err(ClientError::UnknownPartition { topic, partition: *missing, count });
     }
     let is_wanted = |partition: &i32| only.is_empty() || only.contains(partition);
     let wanted = existing.into_iter().filter(is_wanted);
@@ -51,13 +65,13 @@ pub async fn partitions_of(
 pub async fn existing(
     admin: &Admin,
     partitions: BTreeSet<Partition>,
-) -> anyhow::Result<Vec<Partition>> {
+) -> Result<Vec<Partition>, ClientError> {
     let topics: BTreeSet<&TopicName> = partitions.iter().map(|(topic, _)| topic).collect();
     let topics: Vec<TopicName> = topics.into_iter().cloned().collect();
     if topics.is_empty() {
         return Ok(Vec::new());
     }
-    let described = admin.describe_topics(&topics).await.map_err(explain)?;
+    let described = admin.describe_topics(&topics).await?;
     let counts: BTreeMap<TopicName, usize> = described
         .into_iter()
         .filter_map(|(topic, described)| Some((topic, described.ok()?.partitions.len())))
@@ -76,7 +90,7 @@ pub async fn existing(
 pub async fn readable_ends(
     admin: &Admin,
     partitions: &[Partition],
-) -> anyhow::Result<(Offsets, Offsets)> {
+) -> Result<(Offsets, Offsets), ClientError> {
     let isolation = Isolation::ReadUncommitted;
     let earliest = readable_offsets(admin, partitions, OffsetSpec::Earliest, isolation).await?;
     let readable: Vec<Partition> = earliest.keys().cloned().collect();
@@ -89,12 +103,12 @@ async fn readable_offsets(
     partitions: &[Partition],
     at: OffsetSpec,
     isolation: Isolation,
-) -> anyhow::Result<Offsets> {
+) -> Result<Offsets, ClientError> {
     if partitions.is_empty() {
         return Ok(Offsets::new());
     }
     let wanted: Vec<_> = partitions.iter().map(|(topic, p)| (topic.clone(), *p, at)).collect();
-    let listed = admin.list_offsets(&wanted, isolation).await.map_err(explain)?;
+    let listed = admin.list_offsets(&wanted, isolation).await?;
     let mut found = Offsets::new();
     for ((topic, partition), offset) in listed {
         match offset {
@@ -116,18 +130,15 @@ pub async fn offsets(
     partitions: &[Partition],
     at: OffsetSpec,
     isolation: Isolation,
-) -> anyhow::Result<Offsets> {
+) -> Result<Offsets, OffsetsError> {
     if partitions.is_empty() {
         return Ok(Offsets::new());
     }
     let wanted: Vec<_> = partitions.iter().map(|(topic, p)| (topic.clone(), *p, at)).collect();
-    let listed = admin.list_offsets(&wanted, isolation).await.map_err(explain)?;
-    listed
-        .into_iter()
-        .map(|((topic, partition), found)| {
-            let failed = || format!("cannot read the offsets of {topic}[{partition}]");
-            let found = found.map_err(explain).with_context(failed)?;
-            Ok(((topic.clone(), partition), found))
-        })
-        .collect()
+    let listed = admin.list_offsets(&wanted, isolation).await?;
+    let found = listed.into_iter().map(|((topic, partition), found)| match found {
+        Ok(found) => Ok(((topic, partition), found)),
+        Err(cause) => Err(OffsetsError::Partition { topic, partition, cause }),
+    });
+    found.collect()
 }

@@ -6,7 +6,6 @@ use klog_client::{QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescr
 use serde::Serialize;
 
 use super::{Controllers, Survey, Told, address};
-use crate::output::{Row, or_dash, size};
 
 /// A voter that fetches later than this is not running, or cut off. Kafka's controllers fetch at least
 /// every 500 ms.
@@ -53,14 +52,14 @@ impl State {
 
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub struct NodeRow {
-    kind: &'static str,
+    pub kind: &'static str,
     pub node: i32,
     /// As in `process.roles`; `None` if the cluster does not tell.
     pub role: Option<&'static str>,
-    rack: Option<String>,
+    pub rack: Option<String>,
     pub address: Option<String>,
     /// Only klog tells its version.
-    version: Option<String>,
+    pub version: Option<String>,
     pub state: State,
     /// Partitions that the broker leads.
     pub leads: Option<usize>,
@@ -80,39 +79,6 @@ impl NodeRow {
 
     pub fn is_only_controller(&self) -> bool {
         self.role == Some("controller")
-    }
-}
-
-impl Row for NodeRow {
-    const HEADER: &'static [&'static str] =
-        &["node", "role", "rack", "address", "version", "state", "leads", "size", "free"];
-    const NUMBERS: &'static [&'static str] = &["node", "leads", "size", "free"];
-    const WIDE_ONLY: &'static [&'static str] = &["version", "rack", "size"];
-
-    fn cells(&self) -> Vec<String> {
-        let bytes = |bytes: Option<i64>| bytes.and_then(|bytes| u64::try_from(bytes).ok());
-        vec![
-            self.node.to_string(),
-            or_dash(&self.role),
-            or_dash(&self.rack),
-            or_dash(&self.address),
-            self.version.clone().unwrap_or_else(|| "unknown".to_owned()),
-            self.state.name().to_owned(),
-            or_dash(&self.leads),
-            or_dash(&bytes(self.size_bytes).map(size)),
-            or_dash(&bytes(self.free_bytes).map(size)),
-        ]
-    }
-
-    fn plain(&self) -> Vec<String> {
-        let mut cells = self.cells();
-        cells[7] = or_dash(&self.size_bytes);
-        cells[8] = or_dash(&self.free_bytes);
-        [vec![self.kind.to_owned()], cells].concat()
-    }
-
-    fn is_bad(&self) -> bool {
-        self.is_wrong()
     }
 }
 

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use klog_client::{PartitionDescription, Reassignment, TopicDescription};
 use serde::Serialize;
 
-use crate::output::{Row, or_dash};
-
 #[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
 #[serde(rename_all = "kebab-case")]
 pub enum Lack {
@@ -17,7 +15,7 @@ pub enum Lack {
 }
 
 impl Lack {
-    fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Lack::Offline => "offline",
             Lack::UnderReplicated => "under-replicated",
@@ -27,39 +25,13 @@ impl Lack {
 
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub struct PartitionRow {
-    kind: &'static str,
+    pub kind: &'static str,
     pub topic: String,
     pub partition: i32,
     pub state: Lack,
     pub leader: Option<i32>,
-    replicas: Vec<i32>,
-    isr: Vec<i32>,
-}
-
-impl Row for PartitionRow {
-    const HEADER: &'static [&'static str] =
-        &["topic", "partition", "state", "leader", "replicas", "isr"];
-    const NUMBERS: &'static [&'static str] = &["partition", "leader"];
-    const WIDE_ONLY: &'static [&'static str] = &["leader", "replicas"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.state.name().to_owned(),
-            or_dash(&self.leader),
-            ids(&self.replicas),
-            ids(&self.isr),
-        ]
-    }
-
-    fn plain(&self) -> Vec<String> {
-        [vec![self.kind.to_owned()], self.cells()].concat()
-    }
-
-    fn is_bad(&self) -> bool {
-        self.state == Lack::Offline
-    }
+    pub replicas: Vec<i32>,
+    pub isr: Vec<i32>,
 }
 
 /// `1,2,3`, or a dash for none.

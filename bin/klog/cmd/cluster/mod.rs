@@ -14,13 +14,13 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
+use klog_survey::address;
 
 pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
 use crate::cmd::named_configs;
 use crate::logging::LogArgs;
-use crate::survey::address;
 use crate::values;
 
 /// Show the state of the cluster; change its nodes and settings

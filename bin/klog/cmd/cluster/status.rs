@@ -3,14 +3,16 @@
 use std::time::{Duration, Instant};
 
 use klog_client::{Client, QuorumDescription};
+use klog_survey::nodes::{self, NodeRow};
+use klog_survey::partitions::{self, PartitionRow};
+use klog_survey::{Controllers, Survey, findings, voters};
 use serde::Serialize;
 
 use crate::admin_args::{self, Common};
+use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
-use crate::survey::nodes::{self, NodeRow};
-use crate::survey::partitions::{self, PartitionRow};
-use crate::survey::{Controllers, Survey, findings, voters};
+use crate::survey::advised;
 
 pub const HELP: &str = "JSON and plain output have a line for the cluster, for each node and for each partition with a problem.
 The field `kind` tells them apart.
@@ -70,14 +72,16 @@ impl Look {
     async fn take(common: &Common) -> anyhow::Result<Look> {
         let client = admin_args::client(&common.client).await?;
         let patient = admin_args::client(&common.client).await?;
-        let survey = Survey::make(&client, &patient, common.client.timeout()).await?;
+        let survey =
+            Survey::make(&client, &patient, common.client.timeout()).await.map_err(explain)?;
         let nodes = nodes::nodes(&survey);
         let partitions = survey.lacking();
         Ok(Look { client, survey, nodes, partitions })
     }
 
     fn error(&self) -> Option<anyhow::Error> {
-        findings::error(&self.survey.controllers, &self.nodes, &self.partitions).or_else(|| {
+        let unhealthy = findings::error(&self.survey.controllers, &self.nodes, &self.partitions);
+        unhealthy.map(advised).or_else(|| {
             let found = voters::finding(&self.survey, self.quorum()?)?;
             Some(advise(anyhow::anyhow!(found.problem), found.hint))
         })

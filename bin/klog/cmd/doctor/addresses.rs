@@ -5,14 +5,14 @@ use std::net::IpAddr;
 
 use klog_base::with_causes;
 use klog_client::{ConnectionError, Security, SecurityError};
+use klog_survey::partitions::ids;
+use klog_survey::probe::{Certificate, Probe};
 
 use super::facts::Facts;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
 use crate::output::{count, local_time};
 use crate::security::protocol_hint;
-use crate::survey::partitions::ids;
-use crate::survey::probe::{Certificate, Probe};
 
 const DAY_MS: i64 = 86_400_000;
 /// A certificate is due for renewal in its last 30 days, or in the last third of a short life.

@@ -9,13 +9,13 @@ use klog_base::with_causes;
 use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
 };
+use klog_survey::offsets::Group;
+use klog_survey::probe::Probe;
+use klog_survey::settings::is_secret;
 use serde_json::{Map, Value, json};
 
 use super::facts::{Cluster, Facts};
 use super::finding::Finding;
-use crate::survey::offsets::Group;
-use crate::survey::probe::Probe;
-use crate::survey::settings::is_secret;
 
 /// # Errors
 /// If the file cannot be written.

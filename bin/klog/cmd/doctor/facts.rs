@@ -9,14 +9,14 @@ use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
     OffsetSpec, OpenTransaction, Reassignment,
 };
+use klog_survey::nodes::{self, NodeRow};
+use klog_survey::offsets::{self, Edge, Group, Readings};
+use klog_survey::probe::{Probe, probe};
+use klog_survey::settings::{self, Configs, is_denied};
+use klog_survey::{Controllers, Survey, address};
 use tokio::time::Instant;
 
 use crate::cluster::Partition;
-use crate::survey::nodes::{self, NodeRow};
-use crate::survey::offsets::{self, Edge, Group, Readings};
-use crate::survey::probe::{Probe, probe};
-use crate::survey::settings::{self, Configs, is_denied};
-use crate::survey::{Controllers, Survey, address};
 use crate::values;
 
 /// Kafka's default of `transaction.max.timeout.ms`.

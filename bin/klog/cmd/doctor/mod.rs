@@ -11,6 +11,7 @@ mod topics;
 use std::path::PathBuf;
 
 use klog_client::Role;
+use klog_survey::PATIENCE;
 
 use self::facts::Facts;
 use self::finding::{Findings, Severity};
@@ -18,7 +19,7 @@ use crate::admin_args::{self, Common};
 use crate::connect::Properties;
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::{count, note};
-use crate::survey::{PATIENCE, with_spinner};
+use crate::survey::with_spinner;
 
 /// Examine a cluster, or the connection to it, and explain what is wrong
 ///

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use klog_client::{ConfigEntry, ConfigSource, LogDir};
+use klog_survey::nodes::State;
+use klog_survey::partitions::ids;
+use klog_survey::{Controllers, findings::about, voters};
 
 use super::facts::Cluster;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
 use crate::output::size;
-use crate::survey::nodes::State;
-use crate::survey::partitions::ids;
-use crate::survey::{Controllers, findings::about, voters};
 
 /// With different values, the result of a request depends on the node that happens to serve it.
 const SHARED_KEYS: [&str; 20] = [

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use klog_base::quoted;
 use klog_client::{GroupState, Reassignment, TopicDescription};
+use klog_survey::offsets::Group;
+use klog_survey::partitions::Lack;
+use klog_survey::settings;
 
 use super::facts::{Cluster, EXPIRING_PERCENT};
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
 use crate::output::{count, local_time};
-use crate::survey::offsets::Group;
-use crate::survey::partitions::Lack;
-use crate::survey::settings;
 
 pub fn check(cluster: &Cluster, findings: &mut Findings) {
     availability(cluster, findings);

@@ -8,14 +8,14 @@ use klog_client::{
     Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, Isolation, PartitionDescription,
     StartAt,
 };
+use klog_survey::partitions::ids;
 use tokio::sync::mpsc::Sender;
 
 use super::figures::Figures;
 use super::rows::{Rate, bytes};
 use super::sheet::{Cell, Listed};
 use crate::cluster::Partition;
-use klog_base::{printable};
-use crate::survey::partitions::ids;
+use klog_base::printable;
 
 /// A tail begins so many records before the end of each partition.
 const RECENT: i64 = 20;

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use klog_client::{Admin, Client, TopicDescription};
+use klog_survey::offsets::{self, Edge, Group, Reading, Readings};
+use klog_survey::partitions::Lack;
+use klog_survey::{Controllers, Survey, findings, nodes};
 use tokio::time::Instant;
 
 use super::rows::{GroupRow, NodeTraffic, Progress, Rate, TopicRow};
-use crate::survey::offsets::{self, Edge, Group, Reading, Readings};
-use crate::survey::partitions::Lack;
-use crate::survey::{Controllers, Survey, findings, nodes};
+use crate::connect::explain;
 
 /// The longest sparkline.
 pub const HISTORY: usize = 120;
@@ -46,7 +47,9 @@ impl Sampler {
     /// If no broker answers.
     pub async fn sample(&self) -> anyhow::Result<Sample> {
         let (within, lacks_right) = (self.within, self.lacks_right.get());
-        let survey = Survey::glance(&self.client, &self.patient, within, lacks_right).await?;
+        let survey = Survey::glance(&self.client, &self.patient, within, lacks_right)
+            .await
+            .map_err(explain)?;
         self.lacks_right.set(matches!(survey.controllers, Controllers::Hidden));
         let admin = Admin::new(&self.client);
         let ((groups, unlisted), ends) = tokio::join!(

@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
+use klog_survey::nodes::NodeRow;
 use serde::{Serialize, Serializer};
 use tokio::time::Instant;
 
 use super::sheet::{Cell, Listed, Order};
 use crate::output::{Row, or_dash};
-use crate::survey::nodes::NodeRow;
 
 /// What is written per second; `None` before the second sample, or without an answer.
 #[derive(Serialize, Clone, Copy, Default, Debug, PartialEq)]
