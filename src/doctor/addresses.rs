@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use klog_base::with_causes;
+use klog_base::{count, with_causes};
 use klog_client::{ConnectionError, Security, SecurityError};
 use klog_survey::partitions::ids;
 use klog_survey::probe::{Certificate, Probe};
@@ -11,8 +11,6 @@ use klog_survey::probe::{Certificate, Probe};
 use super::facts::Facts;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
-use crate::output::{count, local_time};
-use crate::security::protocol_hint;
 
 const DAY_MS: i64 = 86_400_000;
 /// A certificate is due for renewal in its last 30 days, or in the last third of a short life.
@@ -40,7 +38,7 @@ fn connection(facts: &Facts, node: Option<i32>, probe: &Probe, findings: &mut Fi
     let error = probe.connection_error();
     let detail = error.map_or_else(|| with_causes(failure), |error| with_causes(error));
     let security = error.and_then(ConnectionError::security);
-    let hint = error.and_then(protocol_hint).map(str::to_owned);
+    let hint = error.and_then(findings.wording.protocol_hint).map(str::to_owned);
     let protocol = error.and_then(|error| fitting_protocol(error, &facts.config.security));
     let mut options = String::new();
     let (check, problem, advice) = match (error, security) {
@@ -146,7 +144,7 @@ fn chain(probe: &Probe, now: i64, findings: &mut Findings) {
             _ => format!("expires in {}", count(left / DAY_MS, "day")),
         };
         let problem = format!("the certificate {subject} at {address} {when}");
-        let until = local_time(Some(*valid_until));
+        let until = (findings.wording.time)(*valid_until);
         let cause = format!("it is valid until {until}; renew it in the broker's keystore");
         findings.add_for_address((Warning, "certificate-expiry"), problem, cause, at);
     }

@@ -1,10 +1,5 @@
-//! Saves facts and findings as one JSON file, for a colleague or a bug report.
+//! Facts and findings as one JSON document, for a colleague or a bug report.
 
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
-
-use anyhow::Context as _;
 use klog_base::with_causes;
 use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
@@ -17,12 +12,11 @@ use serde_json::{Map, Value, json};
 use super::facts::{Cluster, Facts};
 use super::finding::Finding;
 
-/// # Errors
-/// If the file cannot be written.
-pub fn save(path: &Path, facts: &Facts, findings: &[Finding]) -> anyhow::Result<()> {
+/// The document has no secrets.
+pub fn bundle(facts: &Facts, findings: &[Finding]) -> Value {
     let security = &facts.config.security;
     let advertised = facts.advertised.iter().map(|(node, it)| probe(Some(*node), it));
-    let bundle = json!({
+    json!({
         "klog_version": env!("CARGO_PKG_VERSION"),
         "timestamp": facts.now.0,
         "client": {
@@ -33,13 +27,7 @@ pub fn save(path: &Path, facts: &Facts, findings: &[Finding]) -> anyhow::Result<
         "bootstrap": Value::from_iter(facts.bootstrap.iter().map(|it| probe(None, it))),
         "advertised": Value::from_iter(advertised),
         "cluster": facts.cluster.as_ref().map(cluster),
-    });
-    let text = serde_json::to_string_pretty(&bundle)? + "\n";
-    // Names of users, hosts and topics are no secrets, but not for everybody either.
-    let file =
-        std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
-    file.and_then(|mut file| file.write_all(text.as_bytes()))
-        .with_context(|| format!("cannot write {}", path.display()))
+    })
 }
 
 fn probe(node: Option<i32>, probe: &Probe) -> Value {

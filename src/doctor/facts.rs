@@ -1,7 +1,7 @@
 //! Gathers all that the checks need. Nothing here fails: a fact that is missing leaves a gap.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use klog_auth::Acl;
 use klog_base::{Millis, with_causes};
@@ -9,15 +9,13 @@ use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
     OffsetSpec, OpenTransaction, Reassignment,
 };
+use klog_survey::lookup::Partition;
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::offsets::{self, Edge, Group, Readings};
 use klog_survey::probe::{Probe, probe};
 use klog_survey::settings::{self, Configs, is_denied};
 use klog_survey::{Controllers, Survey, address};
 use tokio::time::Instant;
-
-use crate::cluster::Partition;
-use crate::values;
 
 /// Kafka's default of `transaction.max.timeout.ms`.
 const LONGEST_TRANSACTION_MS: i64 = 900_000;
@@ -56,6 +54,17 @@ impl Obstacle {
     }
 }
 
+/// The reason why the checks end at the addresses.
+#[derive(Debug, thiserror::Error)]
+enum GatherError {
+    #[error("no advertised address works")]
+    NoAddress,
+    #[error("an advertised address leads to another cluster")]
+    OtherCluster,
+    #[error(transparent)]
+    Client(#[from] ClientError),
+}
+
 pub struct Cluster {
     pub survey: Survey,
     pub nodes: Vec<NodeRow>,
@@ -88,12 +97,12 @@ impl Facts {
             match Cluster::gather(&config, &first.cluster_id, &advertised, &mut gaps).await {
                 Ok(found) => cluster = Some(found),
                 Err(error) => {
-                    let obstacle = Obstacle::Failure(with_causes(&*error));
+                    let obstacle = Obstacle::Failure(with_causes(&error));
                     gaps.insert("nodes, topics, groups and ACLs", obstacle);
                 }
             }
         }
-        Facts { config, now: values::now(), bootstrap, advertised, cluster, gaps }
+        Facts { config, now: now(), bootstrap, advertised, cluster, gaps }
     }
 }
 
@@ -103,13 +112,16 @@ impl Cluster {
         id: &str,
         advertised: &[(i32, Probe)],
         gaps: &mut Gaps,
-    ) -> anyhow::Result<Cluster> {
+    ) -> Result<Cluster, GatherError> {
         let answering = advertised.iter().filter(|(_, probe)| probe.cluster.is_ok());
         let answering = Vec::from_iter(answering.map(|(_, probe)| probe));
-        anyhow::ensure!(!answering.is_empty(), "no advertised address works");
+        if answering.is_empty() {
+            return Err(GatherError::NoAddress);
+        }
         // A client asks any broker, and would mix the answers of both clusters.
-        let is_one = answering.iter().all(|probe| probe.cluster_id() == Some(id));
-        anyhow::ensure!(is_one, "an advertised address leads to another cluster");
+        if answering.iter().any(|probe| probe.cluster_id() != Some(id)) {
+            return Err(GatherError::OtherCluster);
+        }
         let bootstrap = answering.iter().map(|probe| probe.address.clone()).collect();
         // The probes have shown which brokers are down; waiting for them again finds nothing.
         let reconnect_backoff_max = config.reconnect_backoff;
@@ -198,7 +210,7 @@ impl Cluster {
     }
 
     async fn find_expiring(&self, admin: &Admin) -> Result<BTreeMap<Partition, i64>, ClientError> {
-        let (now, mut wanted) = (values::now().0, BTreeMap::new());
+        let (now, mut wanted) = (now().0, BTreeMap::new());
         for (topic, offsets) in self.groups.iter().flat_map(|group| &group.committed) {
             let retention = self.topic_config(topic, "retention.ms").and_then(|it| it.parse().ok());
             let retention = retention.filter(|ms: &i64| *ms > 0 && self.has_retention(topic));
@@ -222,7 +234,7 @@ impl Cluster {
             settings::value(configs, "transaction.max.timeout.ms")?.parse::<i64>().ok()
         });
         let longest = limits.max().unwrap_or(LONGEST_TRANSACTION_MS);
-        let idle_since = Millis(values::now().0.saturating_sub(longest));
+        let idle_since = Millis(now().0.saturating_sub(longest));
         let mut open = Vec::new();
         for (leader, topics) in offsets::by_leader(&self.survey) {
             // A partition without an end offset is changing its leader, and would fail the request.
@@ -265,6 +277,10 @@ impl Cluster {
         }
         idle.into_keys().collect()
     }
+}
+
+fn now() -> Millis {
+    Millis(SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis() as i64))
 }
 
 /// The size of the replicas that moves add to a broker.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klog_base::size;
 use klog_client::{ConfigEntry, ConfigSource, LogDir};
 use klog_survey::nodes::State;
 use klog_survey::partitions::ids;
@@ -10,7 +11,6 @@ use klog_survey::{Controllers, findings::about, voters};
 use super::facts::Cluster;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
-use crate::output::size;
 
 /// With different values, the result of a request depends on the node that happens to serve it.
 const SHARED_KEYS: [&str; 20] = [

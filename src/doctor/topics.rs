@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog_base::quoted;
+use klog_base::{count, quoted};
 use klog_client::{GroupState, Reassignment, TopicDescription};
 use klog_survey::offsets::Group;
 use klog_survey::partitions::Lack;
@@ -11,7 +11,6 @@ use klog_survey::settings;
 use super::facts::{Cluster, EXPIRING_PERCENT};
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
-use crate::output::{count, local_time};
 
 pub fn check(cluster: &Cluster, findings: &mut Findings) {
     availability(cluster, findings);
@@ -129,7 +128,7 @@ fn transactions(cluster: &Cluster, findings: &mut Findings) {
             format!(
                 "it is open since {} or longer, and no coordinator will end it; consumers with \
                  read_committed stop at offset {}",
-                local_time(Some(open.producer.last_timestamp)),
+                (findings.wording.time)(open.producer.last_timestamp),
                 open.producer.transaction_start.unwrap_or_default()
             ),
             &format!(

@@ -1,25 +1,29 @@
-//! `klog doctor`: gathers [`facts`], and lets each check turn them into findings.
+//! `klog doctor`: prints the findings of [`klog_doctor`].
 
-mod acls;
-mod addresses;
-mod bundle;
-mod facts;
-mod finding;
-mod nodes;
-mod topics;
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
 
-use std::path::PathBuf;
-
+use anyhow::Context as _;
+use clap::builder::styling::{AnsiColor, Style};
+use klog_base::{printable, quoted};
 use klog_client::Role;
+use klog_doctor::{Facts, Finding, Severity, Wording};
 use klog_survey::PATIENCE;
+use unicode_width::UnicodeWidthStr as _;
 
-use self::facts::Facts;
-use self::finding::{Findings, Severity};
 use crate::admin_args::{self, Common};
+use crate::client_args::{ClientArgs, names_servers};
 use crate::connect::Properties;
 use crate::logging::{LogArgs, wants_progress};
-use crate::output::{count, note};
+use crate::output::{ListFormat, Row, Rows, Stdout, count, local_time, note};
+use crate::security::protocol_hint;
 use crate::survey::with_spinner;
+
+/// A person sees so many findings of one check. More would hide the other checks.
+const SHOWN: usize = 3;
+const WIDTH: usize = 80;
 
 /// Examine a cluster, or the connection to it, and explain what is wrong
 ///
@@ -52,18 +56,10 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let (config, ()) = properties.configs(Role::Admin, within, |_| Ok(()))?;
     let facts = with_spinner(shows_progress, "examining the cluster", Facts::gather(config)).await;
 
-    let mut findings = Findings::new(client);
-    addresses::check(&facts, &mut findings);
-    if let Some(cluster) = &facts.cluster {
-        nodes::check(cluster, &mut findings);
-        topics::check(cluster, &mut findings);
-        acls::check(cluster, &mut findings);
-    }
-    findings.add_gaps(&facts);
-    let findings = findings.sorted();
-    finding::print(&findings, args.common.format)?;
+    let findings = klog_doctor::examine(&facts, wording(client));
+    print(&findings, args.common.format)?;
     if let Some(path) = &args.bundle {
-        bundle::save(path, &facts, &findings)?;
+        save(path, &klog_doctor::bundle(&facts, &findings))?;
         note(format!("saved the facts in {}", path.display()));
     }
 
@@ -81,4 +77,91 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
         _ => note(summary),
     }
     Ok(())
+}
+
+/// -X is not repeated in the findings' commands: it may hold a password.
+fn wording(client: &ClientArgs) -> Wording {
+    // The variable ranks below a file; as -b it would outrank the file.
+    let is_typed = std::env::args_os().any(|word| names_servers(&word));
+    let servers = match is_typed && !client.bootstrap_server.is_empty() {
+        true => format!(" -b {}", quoted(client.bootstrap_server.join(","))),
+        false => String::new(),
+    };
+    let properties = match (&client.command_config, &client.profile) {
+        (Some(file), _) => format!(" --command-config {}", quoted(file)),
+        (None, Some(name)) => format!(" --profile {}", quoted(name)),
+        (None, None) => String::new(),
+    };
+    Wording { servers, properties, time: |ms| local_time(Some(ms)), protocol_hint }
+}
+
+fn save(path: &Path, bundle: &serde_json::Value) -> anyhow::Result<()> {
+    let text = serde_json::to_string_pretty(bundle)? + "\n";
+    // Names of users, hosts and topics are no secrets, but not for everybody either.
+    let file =
+        std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
+    file.and_then(|mut file| file.write_all(text.as_bytes()))
+        .with_context(|| format!("cannot write {}", path.display()))
+}
+
+fn word_and_style(severity: Severity) -> (&'static str, Style) {
+    match severity {
+        Severity::Error => ("error", AnsiColor::Red.on_default().bold()),
+        Severity::Warning => ("warning", AnsiColor::Yellow.on_default().bold()),
+        Severity::Note => ("note", AnsiColor::Cyan.on_default().bold()),
+    }
+}
+
+impl Row for Finding {
+    const HEADER: &'static [&'static str] = &["severity", "check", "problem", "cause", "command"];
+
+    fn cells(&self) -> Vec<String> {
+        let (severity, _) = word_and_style(self.severity);
+        [severity, self.check, &self.problem, &self.cause, &self.command].map(str::to_owned).into()
+    }
+}
+
+fn print(findings: &[Finding], format: ListFormat) -> anyhow::Result<()> {
+    if format != ListFormat::Table {
+        let mut rows = Rows::new(format);
+        findings.iter().cloned().try_for_each(|finding| rows.push(finding))?;
+        return rows.finish();
+    }
+    let is_coloured =
+        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let mut text = String::new();
+    for alike in findings.chunk_by(|a, b| (a.severity, a.check) == (b.severity, b.check)) {
+        let shown = if alike[0].severity == Severity::Note { usize::MAX } else { SHOWN };
+        for finding in alike.iter().take(shown) {
+            let (word, style) = word_and_style(finding.severity);
+            let style = if is_coloured { style } else { Style::new() };
+            let (problem, cause) = (wrapped(&finding.problem), wrapped(&finding.cause));
+            let command = printable(finding.command.as_bytes());
+            writeln!(text, "{style}{word:<8}{style:#} {problem}")?;
+            writeln!(text, "  cause  {cause}\n  try    {command}\n")?;
+        }
+        if let Some(next) = alike.get(shown) {
+            let more = alike.len() - shown;
+            writeln!(text, "and {more} more of {}: --format plain shows all\n", next.check)?;
+        }
+    }
+    let mut out = Stdout::new();
+    out.buffer().extend_from_slice(text.as_bytes());
+    out.flush()
+}
+
+/// Breaks a text at its spaces, for the column behind the labels.
+fn wrapped(text: &str) -> String {
+    const INDENT: &str = "\n         ";
+    let (mut out, mut used) = (String::new(), 0);
+    for word in printable(text.as_bytes()).split(' ') {
+        if used > 0 {
+            let fits = INDENT.len() + used + word.width() <= WIDTH;
+            out.push_str(if fits { " " } else { INDENT });
+            used = if fits { used + 1 } else { 0 };
+        }
+        out.push_str(word);
+        used += word.width();
+    }
+    out
 }
