@@ -7,8 +7,8 @@ use anyhow::Context as _;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
 
-use super::help;
 use crate::cli::find_command;
+use crate::help;
 use crate::output::Stdout;
 
 /// Show the manual page of a command

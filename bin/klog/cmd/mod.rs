@@ -13,7 +13,6 @@ pub mod help;
 pub mod init;
 pub mod man;
 pub mod mirror;
-pub mod named_configs;
 pub mod perf_test;
 pub mod produce;
 pub mod profiles;

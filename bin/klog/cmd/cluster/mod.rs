@@ -19,8 +19,8 @@ use klog_survey::address;
 pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
-use crate::cmd::named_configs;
 use crate::logging::LogArgs;
+use crate::named_configs;
 use crate::values;
 
 /// Show the state of the cluster; change its nodes and settings

@@ -20,8 +20,8 @@ mod state;
 use clap::Subcommand;
 
 use crate::admin_args;
-use crate::cmd::named_configs;
 use crate::logging::LogArgs;
+use crate::named_configs;
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]
