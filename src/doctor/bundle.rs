@@ -4,7 +4,7 @@ use klog_base::with_causes;
 use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
 };
-use klog_survey::offsets::Group;
+use klog_survey::lag::Group;
 use klog_survey::probe::Probe;
 use klog_survey::settings::is_secret;
 use serde_json::{Map, Value, json};
@@ -111,9 +111,8 @@ fn topic(cluster: &Cluster, topic: &TopicDescription) -> Value {
 }
 
 fn group(group: &Group) -> Value {
-    let offsets = group.committed.iter().flat_map(|(topic, offsets)| {
-        offsets.iter().map(move |(partition, offset)| (format!("{topic}-{partition}"), *offset))
-    });
+    let offsets =
+        group.positions().map(|(topic, it)| (format!("{topic}-{}", it.partition), it.committed));
     json!({
         "group": group.listing.group,
         "state": group.listing.state.as_ref().map(ToString::to_string),

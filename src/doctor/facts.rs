@@ -9,9 +9,10 @@ use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
     OffsetSpec, OpenTransaction, Reassignment,
 };
+use klog_survey::lag::{self, Group};
 use klog_survey::lookup::Partition;
 use klog_survey::nodes::{self, NodeRow};
-use klog_survey::offsets::{self, Edge, Group, Readings};
+use klog_survey::offsets::{self, Edge, Readings};
 use klog_survey::probe::{Probe, probe};
 use klog_survey::settings::{self, Configs, is_denied};
 use klog_survey::{Controllers, Survey, address};
@@ -139,7 +140,7 @@ impl Cluster {
         let (configs, acls, (groups, unlisted), ends, sees_all) = tokio::join!(
             settings::configs(admin, brokers.chain(topics)),
             settings::acls(admin),
-            offsets::groups(admin, &survey),
+            lag::groups(admin, &survey),
             offsets::offsets(admin, &survey, Edge::End),
             admin.sees_all_topics(),
         );
@@ -150,6 +151,10 @@ impl Cluster {
         }
         if let Some(id) = unlisted.first() {
             gaps.insert("all groups", Obstacle::Failure(format!("node {id} did not list its own")));
+        }
+        if let Some(error) = groups.iter().find_map(|group| group.progress.as_ref().err()) {
+            let right = Obstacle::Right { operation: "describe", resource: "group:*" };
+            gaps.insert("the offsets of all groups", right.or_failure(error));
         }
         let acls = acls.inspect_err(|e| drop(gaps.insert("ACLs", DESCRIBE_CLUSTER.or_failure(e))));
         let acls = acls.ok().flatten().unwrap_or_default();
@@ -211,14 +216,16 @@ impl Cluster {
 
     async fn find_expiring(&self, admin: &Admin) -> Result<BTreeMap<Partition, i64>, ClientError> {
         let (now, mut wanted) = (now().0, BTreeMap::new());
-        for (topic, offsets) in self.groups.iter().flat_map(|group| &group.committed) {
+        for (topic, positions) in self.groups.iter().flat_map(Group::topics) {
             let retention = self.topic_config(topic, "retention.ms").and_then(|it| it.parse().ok());
             let retention = retention.filter(|ms: &i64| *ms > 0 && self.has_retention(topic));
             let Some(retention) = retention else { continue };
             let old = Millis(now.saturating_sub(retention / 100 * EXPIRING_PERCENT));
             let ends = self.ends.of(topic);
-            let unread = offsets.iter().filter(|(at, offset)| ends.value(*at) > Some(*offset));
-            wanted.extend(unread.map(|(at, _)| ((topic.clone(), *at), OffsetSpec::At(old))));
+            let unread = positions.iter().filter(|it| {
+                ends.value(it.partition).is_some_and(|end| it.lag(Some(end)) > Some(0))
+            });
+            wanted.extend(unread.map(|it| ((topic.clone(), it.partition), OffsetSpec::At(old))));
         }
         let wanted = Vec::from_iter(wanted.into_iter().map(|((topic, at), old)| (topic, at, old)));
         let listed = admin.list_offsets(&wanted, Isolation::ReadUncommitted).await?;

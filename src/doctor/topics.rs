@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use klog_base::{count, quoted};
 use klog_client::{GroupState, Reassignment, TopicDescription};
-use klog_survey::offsets::Group;
+use klog_survey::lag::Group;
 use klog_survey::partitions::Lack;
 use klog_survey::settings;
 
@@ -146,10 +146,11 @@ fn retention(cluster: &Cluster, group: &Group, findings: &mut Findings) {
         true => "groups list".to_owned(),
         false => format!("groups describe {}", quoted(id)),
     };
-    for (topic, offsets) in group.committed.iter().filter(|(it, _)| cluster.has_retention(it)) {
+    for (topic, positions) in group.topics().filter(|(it, _)| cluster.has_retention(it)) {
         let unread_before = |limit: &dyn Fn(i32) -> Option<i64>| {
-            let unread = offsets.iter().filter_map(|(at, own)| limit(*at)?.checked_sub(*own));
-            unread.filter(|records| *records > 0).fold(0, i64::saturating_add)
+            let unread =
+                positions.iter().filter_map(|it| Some(it.records_before(limit(it.partition)?)));
+            unread.fold(0, i64::saturating_add)
         };
         let lost = unread_before(&|at| cluster.starts.of(topic).value(at));
         let expiring = unread_before(&|at| cluster.expiring.get(&(topic.clone(), at)).copied());

@@ -3,11 +3,12 @@
 //!
 //! A [`Survey`] has nodes, controllers and partitions; [`nodes`], [`partitions`], [`voters`] and
 //! [`findings`] judge them. [`probe`] examines a single address, [`settings`] reads configs and
-//! ACLs, and [`offsets`] reads the offsets of partitions and groups. [`lookup`] reads a few
-//! topics and offsets without a survey.
+//! ACLs, [`offsets`] the offsets of partitions, and [`lag`] the progress of groups. [`lookup`]
+//! reads a few topics and offsets without a survey.
 
 mod certificates;
 pub mod findings;
+pub mod lag;
 pub mod lookup;
 pub mod nodes;
 pub mod offsets;

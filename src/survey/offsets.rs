@@ -1,9 +1,9 @@
-//! Reads the offsets of all partitions and groups, from all brokers at the same time.
+//! Reads the offsets of all partitions, from all brokers at the same time.
 
 use std::collections::{BTreeMap, HashMap};
 
 use klog_base::TopicName;
-use klog_client::{Admin, GroupListing};
+use klog_client::Admin;
 use tokio::time::Instant;
 
 use super::{Survey, at_once};
@@ -63,13 +63,6 @@ pub enum Edge {
     End,
 }
 
-/// A group with its committed offsets.
-pub struct Group {
-    pub listing: GroupListing,
-    /// Per topic, pairs of a partition and an offset.
-    pub committed: Vec<(TopicName, Vec<(i32, i64)>)>,
-}
-
 /// The partitions of each leader that has answered.
 pub fn by_leader(survey: &Survey) -> BTreeMap<i32, Vec<(TopicName, Vec<i32>)>> {
     let mut led: BTreeMap<i32, Vec<(TopicName, Vec<i32>)>> =
@@ -122,21 +115,4 @@ pub fn sizes(survey: &Survey) -> Readings {
         }
     }
     readings
-}
-
-/// The groups, sorted by id, and the brokers that did not list theirs.
-pub async fn groups(admin: &Admin, survey: &Survey) -> (Vec<Group>, Vec<i32>) {
-    let asked = survey.answering().map(|(id, _)| {
-        let admin = admin.clone();
-        async move { (id, admin.sample_groups(id).await) }
-    });
-    let (mut groups, mut failed) = (Vec::new(), Vec::new());
-    for (id, answer) in at_once(asked).await {
-        let Ok(found) = answer.inspect_err(|_| failed.push(id)) else { continue };
-        groups.extend(found.into_iter().map(|(listing, committed)| Group { listing, committed }));
-    }
-    groups.sort_by(|a, b| a.listing.group.cmp(&b.listing.group));
-    // While a group moves, two brokers may list it.
-    groups.dedup_by(|a, b| a.listing.group == b.listing.group);
-    (groups, failed)
 }

@@ -1,6 +1,9 @@
 //! `klog groups`, for groups without members. `tests/ci/groups/cli.rs` has those with members.
 
+use harness::nodes::Nodes;
 use harness::server::{Server, fresh, klog_assert, stderr};
+use harness::toolkit::User;
+use harness::wait::until;
 
 /// Creates topic `t` with 2 partitions. Partition 0 has 10 records of the first 10 seconds of 1970.
 fn with_records() -> (Server, tempfile::TempDir) {
@@ -303,4 +306,21 @@ fn lag_of_all_groups_is_listed() {
         .collect();
     assert_eq!(lags, [("g".to_owned(), 6), ("h".to_owned(), 0)]);
     assert_eq!(json(&server, "groups list")[0].get("lag"), None);
+}
+
+#[test]
+fn lag_is_unknown_while_a_partition_is_offline() {
+    let mut nodes = Nodes::three_peers();
+    nodes.klog("topics create spread -p 3 -r 1").text();
+    nodes.klog("groups reset g --topic spread --to earliest").text();
+    assert_eq!(nodes.json("groups list --lag")[0]["lag"], 0);
+    nodes.stop(nodes.leader());
+    let user = User::at(&nodes.bootstrap());
+    until("the coordinator answers", || {
+        let said = user.run("groups list --lag --timeout 1s --format json");
+        let is_read = said.stderr.contains("cannot read the offsets of spread[");
+        let group = is_read.then(|| said.json().pop())??;
+        assert!(group["lag"].is_null(), "{group}");
+        Some(())
+    });
 }

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use harness::nodes::{Nodes, numbers};
 use harness::process::Running;
 use harness::server::{Server, stderr};
+use harness::toolkit::{User, field};
 use harness::wait::{PATIENCE, until};
 
 fn start(data: &Path) -> Server {
@@ -60,6 +61,22 @@ fn queue_continues_after_kill_9_and_follows_a_reset() {
     assert_eq!(klog(&server, "consume t -g g --share -e"), numbers(45..50));
     klog(&server, "groups delete g --yes");
     assert_eq!(klog(&server, "consume t -g g --share -n 1"), "0\n");
+}
+
+#[test]
+fn groups_top_and_doctor_see_the_same_share_group() {
+    let (server, _data) = with_records(100);
+    let user = User::at(&server.address);
+    assert_eq!(klog(&server, "consume t -g g --share -n 10"), numbers(0..10));
+    let row = |line: &str| user.run(&format!("{line} --format json")).json().remove(0);
+    let top = row("top groups --interval 100ms --timeout 60s");
+    assert_eq!([&top["partitions"], &top["lag"]], [1, 90]);
+    assert_eq!(row("groups list --lag")["lag"], 90);
+    assert_eq!(row("groups describe g")["lag"], 90);
+
+    klog(&server, "topics trim t --before 30 --yes");
+    let findings = user.until_found(&["records-lost"]);
+    assert_eq!(field(&findings, "records-lost", "problem"), "group g has lost 20 records of t");
 }
 
 #[test]

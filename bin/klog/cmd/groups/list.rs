@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use klog_client::{GroupDescription, GroupListing, GroupState, GroupType};
+use klog_survey::lag::total_lags;
 use serde::Serialize;
 
-use super::lag::total_lags;
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::output::{Row, Rows, or_dash};
@@ -66,7 +66,7 @@ impl Row for ListedGroup {
 struct GroupWithLag {
     #[serde(flatten)]
     group: ListedGroup,
-    /// `None` if the group has no committed offsets.
+    /// `None` if the group has no committed offsets, or its lag in a partition is unknown.
     lag: Option<i64>,
 }
 
@@ -84,12 +84,14 @@ impl Row for GroupWithLag {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
-    let names: Vec<String> = listed
-        .iter()
-        .filter(|group| group.kind.as_ref().is_none_or(is_described))
-        .map(|group| group.group.clone())
-        .collect();
+    let kinds = listed.iter().map(|group| (group.group.as_str(), group.kind.as_ref()));
+    let known = Vec::from_iter(kinds.filter(|(_, kind)| kind.is_none_or(is_described)));
+    let names = Vec::from_iter(known.iter().map(|(name, _)| (*name).to_owned()));
     let described: BTreeMap<String, _> = admin.describe_groups(&names).await.into_iter().collect();
+    let lags = match args.lag {
+        true => Some(total_lags(&admin, &known).await.map_err(explain)?),
+        false => None,
+    };
     let groups = listed.into_iter().map(|group| {
         // A group of another type, or a deleted one, has no description.
         let described = described.get(&group.group).and_then(|described| described.as_ref().ok());
@@ -99,19 +101,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         true => "no groups yet: `klog consume TOPIC -g GROUP` creates one".to_owned(),
         false => "no group is in this state: `klog groups list` shows all".to_owned(),
     };
-    if args.lag {
-        let is_share = |name: &String| {
-            described
-                .get(name)
-                .is_some_and(|it| it.as_ref().is_ok_and(|it| it.kind == GroupType::Share))
-        };
-        let (shared, others): (Vec<String>, Vec<String>) = names.into_iter().partition(is_share);
-        let mut lags = total_lags(&admin, &others).await?;
-        for group in shared {
-            let offsets = admin.list_share_offsets(&group).await.map_err(explain)?;
-            let lag = offsets.values().filter_map(|it| it.lag).reduce(|sum, lag| sum + lag);
-            lags.extend(lag.map(|lag| (group, lag)));
-        }
+    if let Some(lags) = lags {
         let mut rows = Rows::new(args.common.format);
         for group in groups {
             let lag = lags.get(&group.group).copied();

@@ -7,7 +7,6 @@ mod delete_offsets;
 mod describe;
 mod export;
 mod import;
-mod lag;
 mod list;
 mod members;
 mod offset_line;

@@ -3,13 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::quoted;
-use klog_client::{
-    Admin, Client, CommittedOffset, GroupDescription, GroupMember, GroupOffsets, GroupType,
-    OffsetRange,
-};
+use klog_client::{Admin, Client, GroupDescription, GroupMember, GroupType, OffsetRange};
+use klog_survey::lag::{self, Progress};
 use serde::Serialize;
 
-use super::lag;
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
@@ -71,20 +68,18 @@ impl Row for GroupPartition {
 }
 
 /// The offsets of a group, and the owners of its partitions.
-struct Progress<'a> {
+struct Described<'a> {
     group: &'a GroupDescription,
-    committed: GroupOffsets,
+    progress: Progress,
     owners: BTreeMap<Partition, &'a GroupMember>,
     /// Partitions whose offsets an open transaction may change.
     pending: BTreeSet<Partition>,
-    /// The unfinished records of a share group.
-    lags: BTreeMap<Partition, i64>,
 }
 
-impl Progress<'_> {
+impl Described<'_> {
     /// All committed or assigned partitions.
     fn partitions(&self) -> BTreeSet<Partition> {
-        self.committed.keys().chain(self.owners.keys()).cloned().collect()
+        self.progress.partitions().chain(self.owners.keys().cloned()).collect()
     }
 }
 
@@ -100,7 +95,7 @@ pub async fn print(
 ) -> anyhow::Result<()> {
     let admin = Admin::new(client);
     let groups = read_progress(&admin, groups, failures).await;
-    let all: BTreeSet<Partition> = groups.iter().flat_map(Progress::partitions).collect();
+    let all: BTreeSet<Partition> = groups.iter().flat_map(Described::partitions).collect();
     let existing = cluster::existing(&admin, all).await?;
     let (earliest, latest) = cluster::readable_ends(&admin, &existing).await?;
     let rows_of_groups: Vec<_> =
@@ -125,7 +120,7 @@ pub async fn print(
             row.lag_ms = match timestamp {
                 Some(timestamp) => timestamp.map(|at| now.0.saturating_sub(at).max(0)),
                 // No unread record: the range is empty, or has only transaction markers.
-                None => row.lag.map(|_| 0),
+                None => row.lag.and(row.log_end).map(|_| 0),
             };
             rows.push(row)?;
         }
@@ -137,47 +132,24 @@ async fn read_progress<'a>(
     admin: &Admin,
     groups: &'a [GroupDescription],
     failures: &mut Failures,
-) -> Vec<Progress<'a>> {
-    let (shared, others): (Vec<_>, Vec<_>) =
-        groups.iter().partition(|it| it.kind == GroupType::Share);
-    let names: Vec<String> = others.iter().map(|group| group.group.clone()).collect();
+) -> Vec<Described<'a>> {
+    let kinds = Vec::from_iter(groups.iter().map(|it| (it.group.as_str(), Some(&it.kind))));
     let by_name: BTreeMap<&str, &GroupDescription> =
         groups.iter().map(|group| (group.group.as_str(), group)).collect();
     let mut out = Vec::new();
-    for (name, committed) in admin.list_group_offsets(&names, false).await {
+    for (name, progress) in lag::progress(admin, &kinds).await {
         let Some(group) = by_name.get(name.as_str()).copied() else { continue };
-        match committed {
-            Ok(committed) => {
-                let pending = BTreeSet::new();
-                let mut progress = Progress {
-                    group,
-                    committed,
-                    owners: owners(group),
-                    pending,
-                    lags: BTreeMap::new(),
-                };
-                match admin.pending_group_offsets(&name, &progress.partitions()).await {
-                    Ok(pending) => progress.pending = pending,
-                    Err(error) => failures.add(explain(error)),
-                }
-                out.push(progress);
+        let Ok(progress) = progress.map_err(|error| failures.add(explain(error))) else { continue };
+        let (owners, pending) = (owners(group), BTreeSet::new());
+        let mut described = Described { group, progress, owners, pending };
+        // Transactions commit no offsets of share groups.
+        if group.kind != GroupType::Share {
+            match admin.pending_group_offsets(&name, &described.partitions()).await {
+                Ok(pending) => described.pending = pending,
+                Err(error) => failures.add(explain(error)),
             }
-            Err(error) => failures.add(explain(error)),
         }
-    }
-    for group in shared {
-        match admin.list_share_offsets(&group.group).await {
-            Ok(offsets) => {
-                let starts = offsets
-                    .iter()
-                    .filter_map(|(at, it)| Some((at.clone(), CommittedOffset::at(it.start?))));
-                let lags =
-                    offsets.iter().filter_map(|(at, it)| Some((at.clone(), it.lag?))).collect();
-                let (committed, pending) = (starts.collect(), BTreeSet::new());
-                out.push(Progress { group, committed, owners: owners(group), pending, lags });
-            }
-            Err(error) => failures.add(explain(error)),
-        }
+        out.push(described);
     }
     out
 }
@@ -195,25 +167,22 @@ fn owners(group: &GroupDescription) -> BTreeMap<Partition, &GroupMember> {
 
 /// The rows of one group, still without `lag_ms`.
 fn partitions(
-    group: &Progress<'_>,
+    group: &Described<'_>,
     earliest: &Offsets,
     latest: &Offsets,
 ) -> Vec<(Partition, GroupPartition)> {
     let row = |partition: Partition| {
         let offset = |found: &Offsets| found.get(&partition).and_then(|found| found.offset);
-        let committed = group.committed.get(&partition).map(|committed| committed.offset);
-        let log_end = offset(latest);
-        let lag = committed.zip(log_end).map(|(committed, end)| (end - committed).max(0));
-        let lag = group.lags.get(&partition).copied().or(lag);
+        let (position, log_end) = (group.progress.get(&partition), offset(latest));
         let owner = group.owners.get(&partition);
         let row = GroupPartition {
             group: group.group.group.clone(),
             topic: partition.0.to_string(),
             partition: partition.1,
-            committed,
+            committed: position.map(|it| it.committed),
             log_start: offset(earliest),
             log_end,
-            lag,
+            lag: position.and_then(|it| it.lag(log_end)),
             lag_ms: None,
             member_id: owner.map(|member| member.id.clone()),
             client_id: owner.map(|member| member.client_id.clone()),

@@ -8,6 +8,7 @@ use klog_client::{
     Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, Isolation, PartitionDescription,
     StartAt,
 };
+use klog_survey::lag::Position;
 use klog_survey::partitions::ids;
 use tokio::sync::mpsc::Sender;
 
@@ -81,23 +82,19 @@ impl Listed for PartitionRow<'_> {
 
 pub struct OffsetRow<'a> {
     topic: &'a TopicName,
-    partition: i32,
-    committed: i64,
+    position: Position,
     end: Option<i64>,
     owner: Option<&'a (String, String)>,
 }
 
 pub fn offsets<'a>(figures: &'a Figures, group: &str, owners: &'a Owners) -> Vec<OffsetRow<'a>> {
-    let topics = figures.group(group).into_iter().flat_map(|(_, group)| &group.committed);
-    let mut rows = Vec::from_iter(topics.flat_map(|(topic, offsets)| {
-        let ends = figures.sample.ends.of(topic);
-        offsets.iter().map(move |&(partition, committed)| {
-            let owner = owners.get(&(topic.clone(), partition));
-            OffsetRow { topic, partition, committed, end: ends.value(partition), owner }
-        })
-    }));
-    rows.sort_by_key(|row| (row.topic, row.partition));
-    rows
+    let positions = figures.group(group).into_iter().flat_map(|(_, group)| group.positions());
+    let rows = positions.map(|(topic, position)| {
+        let end = figures.sample.ends.of(topic).value(position.partition);
+        let owner = owners.get(&(topic.clone(), position.partition));
+        OffsetRow { topic, position, end, owner }
+    });
+    rows.collect()
 }
 
 impl Listed for OffsetRow<'_> {
@@ -109,17 +106,17 @@ impl Listed for OffsetRow<'_> {
         let (client, host) = self.owner.cloned().unwrap_or_else(|| ("-".into(), "-".into()));
         vec![
             Cell::Text(self.topic.to_string()),
-            Cell::Exact(Some(self.partition.into())),
-            Cell::Exact(Some(self.committed)),
+            Cell::Exact(Some(self.position.partition.into())),
+            Cell::Exact(Some(self.position.committed)),
             Cell::Exact(self.end),
-            Cell::Exact(self.end.map(|end| (end - self.committed).max(0))),
+            Cell::Exact(self.position.lag(self.end)),
             Cell::Text(client),
             Cell::Text(host),
         ]
     }
 
     fn key(&self) -> String {
-        format!("{}:{}", self.topic, self.partition)
+        format!("{}:{}", self.topic, self.position.partition)
     }
 }
 
@@ -170,7 +167,7 @@ impl Listed for RecordRow {
 
     fn values(&self) -> Vec<Cell> {
         let time = self.timestamp.and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
-        let time = time.map(|time| time.to_zoned_datetime(jiff::tz::TimeZone::system()));
+        let time = time.map(|time| time.to_zoned(jiff::tz::TimeZone::system()));
         vec![
             Cell::Text(time.map_or("-".into(), |it| it.strftime("%m-%d %H:%M:%S").to_string())),
             Cell::Exact(Some(self.partition.into())),

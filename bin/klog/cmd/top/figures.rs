@@ -4,8 +4,10 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use klog_base::printable;
 use klog_client::{Admin, Client, TopicDescription};
-use klog_survey::offsets::{self, Edge, Group, Reading, Readings};
+use klog_survey::lag::{self, Group, Total};
+use klog_survey::offsets::{self, Edge, Reading, Readings};
 use klog_survey::partitions::Lack;
 use klog_survey::{Controllers, Survey, findings, nodes};
 use tokio::time::Instant;
@@ -53,7 +55,7 @@ impl Sampler {
         self.lacks_right.set(matches!(survey.controllers, Controllers::Hidden));
         let admin = Admin::new(&self.client);
         let ((groups, unlisted), ends) = tokio::join!(
-            offsets::groups(&admin, &survey),
+            lag::groups(&admin, &survey),
             offsets::offsets(&admin, &survey, Edge::End)
         );
         let (cluster_id, sizes) = (self.client.cluster_id(), offsets::sizes(&survey));
@@ -140,7 +142,13 @@ fn remark(sample: &Sample) -> Option<String> {
             "bytes, disks and other users' groups need the right describe on cluster".into(),
         );
     }
-    Some(format!("node {} did not list its groups", sample.unlisted.first()?))
+    if let Some(node) = sample.unlisted.first() {
+        return Some(format!("node {node} did not list its groups"));
+    }
+    sample.groups.iter().find_map(|group| {
+        let (id, error) = (&group.listing.group, group.progress.as_ref().err()?);
+        Some(printable(format!("cannot read the offsets of group {id}: {error}").as_bytes()))
+    })
 }
 
 fn extended(history: Option<&Vec<f32>>, value: Option<f64>) -> Vec<f32> {
@@ -204,31 +212,16 @@ fn estimated_bytes(before: Rate, records: Option<f64>) -> Option<f64> {
 }
 
 fn group_row(group: &Group, sample: &Sample, earlier: Option<&GroupRow>) -> GroupRow {
-    let mut now = Progress { at: sample.at, partitions: 0, committed: 0, lag: 0 };
-    let mut is_complete = true;
-    // Offsets may outlive their topic.
-    for (topic, offsets) in group.committed.iter().filter(|it| sample.survey.topic(&it.0).is_some())
-    {
-        let ends = sample.ends.of(topic);
-        for (partition, offset) in offsets {
-            now.partitions += 1;
-            now.committed = now.committed.saturating_add(*offset);
-            match ends.value(*partition) {
-                Some(end) => now.lag = now.lag.saturating_add((end - offset).max(0)),
-                None => is_complete = false,
-            }
-        }
-    }
-    let lag = (is_complete && now.partitions > 0).then_some(now.lag);
+    let Total { partitions, committed, lag } = group.total(&sample.survey, &sample.ends);
     let mut window = earlier.map(|row| row.window.clone()).unwrap_or_default();
     let (records_per_second, catch_up_seconds) = match lag {
-        Some(_) => advance(&mut window, now),
+        Some(lag) => advance(&mut window, Progress { at: sample.at, partitions, committed, lag }),
         None => (None, None),
     };
     GroupRow {
         group: group.listing.group.clone(),
         state: group.listing.state.as_ref().map(ToString::to_string),
-        partitions: now.partitions,
+        partitions,
         lag,
         records_per_second,
         catch_up_seconds,
