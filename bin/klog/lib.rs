@@ -15,6 +15,7 @@ mod connect;
 mod exit;
 mod help;
 mod logging;
+mod moves;
 mod named_configs;
 mod other_tools;
 mod output;

@@ -1,18 +1,66 @@
-//! Changes the number of a topic's replicas: `klog topics alter -r`.
+//! Shows moves of replicas, for all commands that start some: the plan, the progress, and hints.
 
 use klog_base::TopicName;
 use klog_client::Admin;
+use klog_placement::{Inventory, MoveError, MoveObserver, MovePlan, execute};
+use klog_survey::lookup;
+use serde::Serialize;
 
-use super::inventory::Inventory;
-use super::plan::Plan;
-use super::{MoveOptions, carry_out};
-use crate::admin_args::{Change, Common};
-use crate::cluster;
-use crate::cmd::cluster::placement::{self, Replicas};
+use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{count, note};
+use crate::output::{Failures, ListFormat, Progress, Row, Rows, count, message, note, size};
 
-/// Gives each partition `replicas` replicas, and waits until they are in sync.
+/// How a command carries out its plan.
+pub struct MoveCommand {
+    pub dry_run: bool,
+    pub format: ListFormat,
+    /// Bytes per second.
+    pub throttle: Option<u64>,
+    pub shows_progress: bool,
+    /// The command line that continues after an interruption.
+    pub again: String,
+}
+
+impl MoveCommand {
+    /// Shows a plan, carries it out, and waits until it is done.
+    ///
+    /// # Errors
+    /// If the cluster refuses, or a partition ends on other brokers.
+    pub async fn carry_out(&self, admin: &Admin, plan: &MovePlan) -> anyhow::Result<()> {
+        self.print(plan)?;
+        if self.dry_run {
+            return Ok(());
+        }
+        let mut display = MoveDisplay { command: self, waiting: None, result: Ok(()) };
+        execute(admin, plan, self.throttle, &mut display).await.map_err(explain_move)?;
+        std::mem::replace(&mut display.result, Ok(()))
+    }
+
+    fn print(&self, plan: &MovePlan) -> anyhow::Result<()> {
+        let dry_run = self.dry_run;
+        let mut rows = Rows::new(self.format);
+        for one in &plan.moves {
+            rows.push(MoveRow {
+                topic: one.partition.0.to_string(),
+                partition: one.partition.1,
+                from: one.from.clone(),
+                to: one.to.clone(),
+                copy_bytes: one.copy_bytes(),
+                dry_run,
+            })?;
+        }
+        rows.finish()?;
+        if !plan.moves.is_empty() {
+            let would = if dry_run { "would move" } else { "moving" };
+            let partitions = count(plan.moves.len(), "partition");
+            let bytes = size(u64::try_from(plan.copy_bytes()).unwrap_or_default());
+            note(format!("{would} {partitions}, {bytes} to copy"));
+        }
+        Ok(())
+    }
+}
+
+/// Gives each partition of a topic `replicas` replicas, and waits until they are in sync.
 ///
 /// # Errors
 /// If too few brokers run, or the cluster refuses.
@@ -20,34 +68,138 @@ pub async fn resize(
     admin: &Admin,
     topic: &TopicName,
     replicas: usize,
-    (change, common): (&Change, &Common),
+    dry_run: bool,
+    format: ListFormat,
 ) -> anyhow::Result<()> {
     // Refuses a topic that does not exist.
-    cluster::partitions_of(admin, topic, &[]).await?;
-    let inventory = Inventory::with(admin, Some(topic)).await?;
-    let brokers = inventory.open_brokers(None);
-    let is_stopped = |id: &i32| !brokers.iter().any(|broker| broker.id == *id && broker.is_open);
-    let own = Vec::from_iter(inventory.partitions.iter().filter(|((name, _), _)| name == topic));
-    let mut wanted: Vec<Replicas> = own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
-    for Replicas { brokers, .. } in &mut wanted {
-        if brokers.len() > replicas {
-            brokers.sort_by_key(is_stopped);
-        }
-        // A replica on a broker that does not exist is moved to the best one.
-        *brokers = brokers.iter().copied().chain((1..).map(|id| -id)).take(replicas).collect();
-    }
-    let placed = placement::drain(&wanted, &brokers).map_err(|error| {
-        let (replicas, running) = (count(replicas, "replica"), count(error.brokers, "broker"));
-        let error = anyhow::anyhow!("{topic} cannot have {replicas} on {running}");
-        advise(error, "`klog cluster` shows all nodes")
-    })?;
-    let mut plan = Plan::default();
-    own.into_iter().zip(placed).for_each(|((partition, now), to)| plan.add(partition, now, to));
+    lookup::partitions_of(admin, topic, &[]).await.map_err(explain)?;
+    let inventory = Inventory::with(admin, Some(topic)).await.map_err(explain)?;
+    let plan = MovePlan::resize(&inventory, topic, replicas).map_err(explain_move)?;
     if plan.moves.is_empty() {
         note(format!("{topic} already has {}", count(replicas, "replica")));
         return Ok(());
     }
-    let options = MoveOptions { throttle: None, change: change.clone(), common: common.clone() };
-    carry_out(admin, plan, &options, false, format!("klog topics alter {topic} -r {replicas}"))
-        .await
+    let again = format!("klog topics alter {topic} -r {replicas}");
+    let command = MoveCommand { dry_run, format, throttle: None, shows_progress: false, again };
+    command.carry_out(admin, &plan).await
+}
+
+/// Adds a hint to an error of a move.
+pub fn explain_move(error: MoveError) -> anyhow::Error {
+    let hint = match &error {
+        MoveError::Client(cause) => return explain(cause.clone()),
+        MoveError::MoveRefused { source, .. }
+        | MoveError::CancelRefused { source, .. }
+        | MoveError::DirMoveRefused { source, .. }
+        | MoveError::ThrottleNotSet(source)
+        | MoveError::VoterNotRemoved { source, .. }
+        | MoveError::NotUnregistered { source, .. } => {
+            return explain(source.clone()).context(error.to_string());
+        }
+        MoveError::TooFewBrokers(_)
+        | MoveError::Misplaced { .. }
+        | MoveError::DirMoveAbandoned { .. } => return error.into(),
+        MoveError::UnknownBroker { .. }
+        | MoveError::UnknownNode { .. }
+        | MoveError::TooManyReplicas { .. } => "`klog cluster` shows all nodes".to_owned(),
+        MoveError::UnknownDir { .. } => "`klog cluster disks` shows them all".to_owned(),
+        MoveError::CannotLeave { topic, source, .. } => {
+            let fewer = source.brokers.max(1);
+            format!("start another node first, or `klog topics alter {topic} -r {fewer}`")
+        }
+        MoveError::ThrottleNotRemoved(_) => {
+            let keys = "leader.replication.throttled.rate and follower.replication.throttled.rate";
+            format!("`klog cluster configs --node N` shows them: {keys}")
+        }
+    };
+    advise(error, hint)
+}
+
+/// Reports the failures of single moves.
+///
+/// # Errors
+/// The last failure.
+pub fn report_failures(errors: Vec<MoveError>) -> anyhow::Result<()> {
+    let mut failures = Failures::default();
+    errors.into_iter().for_each(|error| failures.add(explain_move(error)));
+    failures.finish()
+}
+
+struct MoveDisplay<'a> {
+    command: &'a MoveCommand,
+    /// The bar, while the cluster moves partitions.
+    waiting: Option<Progress>,
+    result: anyhow::Result<()>,
+}
+
+impl MoveObserver for MoveDisplay<'_> {
+    fn wants_progress(&self) -> bool {
+        self.command.shows_progress
+    }
+
+    fn on_started(&mut self, copy_bytes: u64) {
+        self.waiting = Some(Progress::bytes(self.command.shows_progress, Some(copy_bytes)));
+    }
+
+    fn on_copied(&mut self, bytes: u64, partitions_left: usize) {
+        if let Some(progress) = &self.waiting {
+            progress.advance_to(bytes, || format!("{} left", count(partitions_left, "partition")));
+        }
+    }
+
+    fn on_settled(&mut self) {
+        self.waiting = None;
+    }
+
+    fn on_verified(&mut self, moved: usize, failures: Vec<MoveError>) {
+        if moved > 0 {
+            note(format!("{} moved", count(moved, "partition")));
+        }
+        self.result = report_failures(failures);
+    }
+}
+
+/// Tells the user of an interrupted command that the cluster goes on.
+impl Drop for MoveDisplay<'_> {
+    fn drop(&mut self) {
+        if let Some(progress) = &self.waiting {
+            progress.finish();
+            let again = &self.command.again;
+            message(format!(
+                "the cluster goes on moving the partitions: `{again}` waits again, --cancel of `move` or `drain` undoes the move"
+            ));
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct MoveRow {
+    topic: String,
+    partition: i32,
+    from: Vec<i32>,
+    to: Vec<i32>,
+    copy_bytes: i64,
+    dry_run: bool,
+}
+
+impl Row for MoveRow {
+    const HEADER: &'static [&'static str] = &["topic", "partition", "from", "to", "copy"];
+    const NUMBERS: &'static [&'static str] = &["partition", "copy"];
+
+    fn cells(&self) -> Vec<String> {
+        let mut cells = self.plain();
+        cells[4] = size(u64::try_from(self.copy_bytes).unwrap_or_default());
+        cells
+    }
+
+    fn plain(&self) -> Vec<String> {
+        let ids = |ids: &[i32]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+        vec![
+            self.topic.clone(),
+            self.partition.to_string(),
+            ids(&self.from),
+            ids(&self.to),
+            self.copy_bytes.to_string(),
+        ]
+    }
 }

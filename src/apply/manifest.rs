@@ -1,22 +1,18 @@
 //! Reads the wanted state from files. Reports all problems at once, each with its file and line.
 
 use std::collections::BTreeMap;
-use std::io::{IsTerminal as _, Read as _};
-use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use anyhow::Context as _;
 use klog_auth::{Acl, PatternType, Permission, WILDCARD};
-use klog_base::{TopicName, decode_text};
+use klog_base::TopicName;
 use klog_client::ByteString;
 use klog_config::nearest;
 use klog_quota::{QuotaEntity, QuotaKey};
 use regex::Regex;
 
-use super::yaml::{self, Entry, Place, Problem, Value};
-use super::{DEFAULT, UNMANAGED};
-use crate::cmd::acls::{operation, principal, target};
-use crate::exit::{advise, usage};
-use crate::values;
+use crate::acl_syntax::{operation, principal, target};
+use crate::yaml::{self, Entry, Place, Problem, Value};
+use crate::{DEFAULT, UNMANAGED};
 
 /// Values with the place that sets them.
 pub type Placed<K, V> = BTreeMap<K, (V, Place)>;
@@ -24,12 +20,12 @@ pub type Placed<K, V> = BTreeMap<K, (V, Place)>;
 /// The union of all files. A section that no file has is `None`: klog leaves it alone.
 #[derive(Default)]
 pub struct Manifest {
-    pub configs: Option<Placed<String, String>>,
-    pub topics: Placed<TopicName, Topic>,
-    /// The topics that `--prune` may delete, per document with topics; `None` for all.
+    pub(crate) configs: Option<Placed<String, String>>,
+    pub(crate) topics: Placed<TopicName, Topic>,
+    /// The topics that pruning may delete, per document with topics; `None` for all.
     scopes: Vec<Option<Regex>>,
-    pub acls: Option<BTreeMap<Acl, Place>>,
-    pub quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
+    pub(crate) acls: Option<BTreeMap<Acl, Place>>,
+    pub(crate) quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
 }
 
 pub struct Topic {
@@ -40,41 +36,27 @@ pub struct Topic {
     pub configs: Option<Placed<String, String>>,
 }
 
-/// The names and texts of the files.
-///
-/// # Errors
-/// If a file cannot be read, or is no text.
-pub fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
-    if files.is_empty() && std::io::stdin().is_terminal() {
-        return Err(advise(
-            usage("name a file to apply"),
-            "`klog export > cluster.yaml` makes one",
-        ));
-    }
-    let source = |path: &Path| {
-        let mut bytes = Vec::new();
-        let (name, read) = match path == Path::new("-") {
-            true => ("stdin".to_owned(), std::io::stdin().read_to_end(&mut bytes)),
-            false => {
-                let file = std::fs::File::open(path);
-                (path.display().to_string(), file.and_then(|mut it| it.read_to_end(&mut bytes)))
-            }
-        };
-        read.with_context(|| format!("cannot read {name}"))?;
-        let text = decode_text(&bytes).with_context(|| format!("cannot read {name}"))?;
-        Ok((name, text.into_owned()))
-    };
-    match files {
-        [] => Ok(vec![source(Path::new("-"))?]),
-        files => files.iter().map(|path| source(path)).collect(),
-    }
+/// Files spell these values as the caller's options do. An error explains the valid form.
+#[derive(Clone, Copy)]
+pub struct ValueParsers {
+    /// `7d`
+    pub duration: fn(&str) -> Result<Duration, String>,
+    /// `1GiB`
+    pub size: fn(&str) -> Result<u64, String>,
+    /// A regular expression that has to match the whole name of a topic.
+    pub whole_name: fn(&str) -> Result<Regex, String>,
 }
 
 impl Manifest {
+    /// `sources` are the names and texts of the files.
+    ///
     /// # Errors
     /// All problems of the files.
-    pub fn read(sources: &[(String, String)]) -> Result<Manifest, Vec<Problem>> {
-        let mut reader = Reader::default();
+    pub fn read(
+        sources: &[(String, String)],
+        parsers: ValueParsers,
+    ) -> Result<Manifest, Vec<Problem>> {
+        let mut reader = Reader { parsers, manifest: Manifest::default(), problems: Vec::new() };
         for (file, text) in sources {
             let Some(mut documents) = reader.ok(yaml::parse(file, text)) else { continue };
             documents.retain(|document| !matches!(*document.value, Value::Null));
@@ -96,8 +78,8 @@ impl Manifest {
     }
 }
 
-#[derive(Default)]
 struct Reader {
+    parsers: ValueParsers,
     manifest: Manifest,
     problems: Vec<Problem>,
 }
@@ -185,7 +167,8 @@ impl Reader {
             self.configs(entry, &mut all);
             self.manifest.configs = Some(all);
         }
-        let scope = fields.get("only_topics").and_then(|it| self.value(it, values::whole_name));
+        let scope =
+            fields.get("only_topics").and_then(|it| self.value(it, self.parsers.whole_name));
         if let Some(entry) = fields.get("topics") {
             self.manifest.scopes.push(scope);
             let mut all = std::mem::take(&mut self.manifest.topics);
@@ -208,8 +191,11 @@ impl Reader {
     }
 
     fn configs(&mut self, entry: &Entry, all: &mut Placed<String, String>) {
+        let parsers = self.parsers;
         for config in self.entries(entry) {
-            if let Some(value) = self.value(config, |text| Ok(without_unit(&config.key, text))) {
+            if let Some(value) =
+                self.value(config, |text| Ok(without_unit(&config.key, text, parsers)))
+            {
                 self.once(all, config.key.clone(), value, config);
             }
         }
@@ -266,10 +252,11 @@ impl Reader {
             }
             return None;
         };
-        let principal = self.value(who, principal);
-        let operations: Option<Vec<_>> =
-            self.value(operations, |text| text.split(',').map(|it| operation(it.trim())).collect());
-        let on = self.value(resource, target);
+        let principal = self.value(who, |text| principal(text).map_err(|why| why.to_string()));
+        let operations: Option<Vec<_>> = self.value(operations, |text| {
+            text.split(',').map(|it| operation(it.trim()).map_err(|why| why.to_string())).collect()
+        });
+        let on = self.value(resource, |text| target(text).map_err(|why| why.to_string()));
         let host = fields.get("host").map(|it| self.value(it, |text| Ok(text.to_owned())));
         let pattern =
             |text: &str| PatternType::parse(text).ok_or("write literal or prefixed".into());
@@ -313,23 +300,30 @@ impl Reader {
         if fields.len() == parts.len() {
             self.problems.push(item.place.problem(format!("the entry for {entity} sets no quota")));
         }
+        let parsers = self.parsers;
         for key in QuotaKey::ALL {
             let Some(entry) = fields.get(key.name()) else { continue };
-            if let Some(value) = self.value(entry, |text| quota_value(key, &entity, text)) {
+            if let Some(value) = self.value(entry, |text| quota_value(key, &entity, text, parsers))
+            {
                 self.once(all.entry(entity.clone()).or_default(), entry.key.clone(), value, entry);
             }
         }
     }
 }
 
-fn quota_value(key: QuotaKey, entity: &QuotaEntity, text: &str) -> Result<f64, String> {
+fn quota_value(
+    key: QuotaKey,
+    entity: &QuotaEntity,
+    text: &str,
+    parsers: ValueParsers,
+) -> Result<f64, String> {
     if !key.applies_to(entity) {
         return Err(format!("there is no such quota for {entity}"));
     }
     let is_bytes = matches!(key, QuotaKey::ProducerByteRate | QuotaKey::ConsumerByteRate);
     let value = match text.trim().parse() {
         Ok(number) => number,
-        Err(_) if is_bytes => values::size(text.trim())? as f64,
+        Err(_) if is_bytes => (parsers.size)(text.trim())? as f64,
         Err(_) => return Err("write a number".to_owned()),
     };
     key.check(value).map(|()| value)
@@ -337,11 +331,11 @@ fn quota_value(key: QuotaKey, entity: &QuotaEntity, text: &str) -> Result<f64, S
 
 /// `7d` for a key that ends in `.ms`, and `1GiB` for `.bytes`, as a number. The brokers judge all
 /// other values.
-fn without_unit(key: &str, text: &str) -> String {
+fn without_unit(key: &str, text: &str, parsers: ValueParsers) -> String {
     let text = text.trim();
     let number = match key.rsplit('.').next() {
-        Some("ms") => values::duration(text).ok().map(|time| time.as_millis().to_string()),
-        Some("bytes") if text.ends_with('B') => values::size(text).ok().map(|it| it.to_string()),
+        Some("ms") => (parsers.duration)(text).ok().map(|time| time.as_millis().to_string()),
+        Some("bytes") if text.ends_with('B') => (parsers.size)(text).ok().map(|it| it.to_string()),
         _ => None,
     };
     number.unwrap_or_else(|| text.to_owned())

@@ -3,18 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::{Acl, AclHost};
-use klog_base::TopicName;
+use klog_base::{TopicName, count};
 use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
+use klog_survey::settings::is_secret;
 
-use super::manifest::{self, Manifest, Placed};
-use super::risk;
-use super::state::{self, Section, State, Values};
-use super::step::{Action, Line, Step, Verb};
-use super::yaml::{Place, Problem};
-use crate::output::count;
-use crate::survey::settings::is_secret;
+use crate::manifest::{self, Manifest, Placed};
+use crate::risk;
+use crate::state::{self, Section, State, Values};
+use crate::step::{Action, Line, Step, Verb};
+use crate::yaml::{Place, Problem, UnmanagedConfig};
 
 /// Controllers with eligible leader replicas set this for the cluster, and refuse its removal.
 const PERMANENT: &str = "min.insync.replicas";
@@ -26,13 +25,13 @@ pub struct Plan {
     pub problems: Vec<Problem>,
     /// The parts that lack a right, each with the reason.
     pub skipped: Vec<String>,
-    /// The number of things that only `--prune` would delete.
+    /// The number of things that only pruning would delete.
     pub kept: usize,
-    prunes: bool,
+    pub(crate) prunes: bool,
 }
 
 impl Plan {
-    pub fn make(manifest: &Manifest, state: &State, prunes: bool) -> Plan {
+    pub(crate) fn make(manifest: &Manifest, state: &State, prunes: bool) -> Plan {
         let mut plan = Plan { prunes, ..Plan::default() };
         if let Some((wanted, found)) =
             plan.both(&manifest.configs, &state.configs, "the cluster's configs")
@@ -165,7 +164,7 @@ impl Plan {
                 self.add(action, line("replication_factor", from, to, warning), Some(place));
             }
         }
-        // Without a config in the files, only --prune has a use for the topic's.
+        // Without a config in the files, only pruning has a use for the topic's.
         if !self.prunes && found.configs.is_err() && wanted.configs.iter().flatten().count() == 0 {
             return;
         }
@@ -183,16 +182,19 @@ impl Plan {
         {
             let name = key.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
             let name = name.map_or(key.as_str(), |(_, name)| name);
-            let elsewhere = "`klog cluster configs --set` sets it";
-            self.problems.push(place.problem(if is_secret(key, value) {
-                format!("{key} is a secret, which files do not hold; {elsewhere}")
+            let (text, config) = if is_secret(key, value) {
+                (
+                    format!("{key} is a secret, which files do not hold"),
+                    Some(UnmanagedConfig::Secret),
+                )
             } else if known.contains(&name) {
                 continue;
             } else if let Some(near) = nearest(name, known.iter().copied()) {
-                format!("unknown config {key}: did you mean {near}?")
+                (format!("unknown config {key}: did you mean {near}?"), None)
             } else {
-                format!("unknown config {key}; if a plugin has it, {elsewhere}")
-            }));
+                (format!("unknown config {key}"), Some(UnmanagedConfig::Unknown))
+            };
+            self.problems.push(Problem { config, ..place.problem(text) });
         }
     }
 

@@ -1,23 +1,46 @@
-//! Sends the steps of a plan to the cluster: first for validation, then for good.
+//! Sends the steps of a plan to the cluster: first for validation, then for good. Verifies the
+//! result.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
 
 use klog_auth::{Acl, AclFilter, PatternFilter};
+use klog_base::TopicName;
 use klog_client::{Admin, ClientError};
 use klog_config::{TOPIC_KEYS, UNUSED_TOPIC_KEYS, nearest};
+use klog_survey::settings::is_denied;
+use tokio::time::Instant;
 
-use super::plan::Plan;
-use super::step::{Action, Step};
-use super::yaml::Problem;
-use crate::admin_args::{Change, Common};
-use crate::cmd::cluster::resize;
-use crate::connect::explain;
-use crate::survey::settings::is_denied;
+use crate::error::ApplyError;
+use crate::manifest::Manifest;
+use crate::plan::Plan;
+use crate::state::State;
+use crate::step::{Action, Step};
+use crate::yaml::Problem;
+
+/// All brokers know of a change by then.
+const METADATA_LAG: Duration = Duration::from_secs(10);
+
+/// Plans the steps that make the cluster match the files. With `prunes`, they also delete what the
+/// files lack.
+///
+/// # Errors
+/// If the cluster does not answer, or refuses for another reason than a missing right.
+pub async fn compare(
+    admin: &Admin,
+    manifest: &Manifest,
+    prunes: bool,
+) -> Result<Plan, ClientError> {
+    let state = State::read(admin, &|name| manifest.topics.contains_key(name)).await?;
+    Ok(Plan::make(manifest, &state, prunes))
+}
 
 /// Lets the cluster check the steps. A refused step becomes a problem; one that lacks a right is
 /// skipped. The protocol cannot validate ACLs, moves and deletions.
 ///
 /// # Errors
 /// If the cluster does not answer.
-pub async fn validate(admin: &Admin, plan: &mut Plan) -> anyhow::Result<()> {
+pub async fn validate(admin: &Admin, plan: &mut Plan) -> Result<(), ApplyError> {
     let mut results = Vec::new();
     for alike in plan.steps.chunk_by(|a, b| a.action.goes_with(&b.action)) {
         results.extend(send(admin, alike, true).await);
@@ -31,7 +54,9 @@ pub async fn validate(admin: &Admin, plan: &mut Plan) -> anyhow::Result<()> {
             }
             Err(error) => match problems(&step, &error) {
                 Some(problems) => plan.problems.extend(problems),
-                None => return Err(explain(error).context(format!("cannot {}", step.summary()))),
+                None => {
+                    return Err(ApplyError::NotValidated { step: step.summary(), source: error });
+                }
             },
         }
     }
@@ -63,22 +88,60 @@ fn problems(step: &Step, error: &ClientError) -> Option<Vec<Problem>> {
     Some(unknown.collect())
 }
 
-/// Takes steps of one kind, and returns a result for each.
-pub async fn take(
+/// The way to take the steps of a batch.
+pub enum Work<'a> {
+    Send(Requests<'a>),
+    /// A topic and its new number of replicas for each step. The caller moves the replicas, because
+    /// each move has a plan and a progress of its own.
+    Resize(Vec<(&'a TopicName, usize)>),
+}
+
+/// Steps of one kind that only need a request.
+pub struct Requests<'a>(&'a [Step]);
+
+impl Requests<'_> {
+    /// Returns a result for each step.
+    pub async fn send(self, admin: &Admin) -> Vec<Result<(), ClientError>> {
+        send(admin, self.0, false).await
+    }
+}
+
+/// The steps of a plan in batches of one kind, in the order of execution. No batch may follow a
+/// failed one: later steps delete what earlier ones replace.
+pub fn batches(plan: &Plan) -> Vec<(&[Step], Work<'_>)> {
+    let batches = plan.steps.chunk_by(|a, b| a.action.goes_with(&b.action)).map(|alike| {
+        let resizes = Vec::from_iter(alike.iter().filter_map(|step| match &step.action {
+            Action::Resize(topic, replicas) => Some((topic, *replicas)),
+            _ => None,
+        }));
+        (
+            alike,
+            if resizes.is_empty() { Work::Send(Requests(alike)) } else { Work::Resize(resizes) },
+        )
+    });
+    batches.collect()
+}
+
+/// Waits until the brokers show the changes of a plan.
+///
+/// # Errors
+/// If the cluster does not answer, or still lacks a change after ten seconds.
+pub async fn until_visible(
     admin: &Admin,
-    alike: &[Step],
-    options: (&Change, &Common),
-) -> Vec<anyhow::Result<()>> {
-    let mut moved = Vec::new();
-    for step in alike {
-        if let Action::Resize(topic, replicas) = &step.action {
-            moved.push(resize(admin, topic, *replicas, options).await);
+    manifest: &Manifest,
+    taken: &Plan,
+) -> Result<(), ApplyError> {
+    let begun = Instant::now();
+    let steps = BTreeSet::from_iter(taken.steps.iter().map(Step::summary));
+    loop {
+        let plan = compare(admin, manifest, taken.prunes).await.map_err(ApplyError::NotVerified)?;
+        let mut left = plan.steps.iter().map(Step::summary);
+        let Some(step) = left.find(|step| steps.contains(step)) else { return Ok(()) };
+        if begun.elapsed() > METADATA_LAG {
+            return Err(ApplyError::NotVisible { step });
         }
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    if !moved.is_empty() {
-        return moved;
-    }
-    send(admin, alike, false).await.into_iter().map(|result| result.map_err(explain)).collect()
 }
 
 type Results = Vec<Result<(), ClientError>>;

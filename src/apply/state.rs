@@ -6,9 +6,7 @@ use klog_auth::Acl;
 use klog_base::{ErrorCode, TopicName};
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
 use klog_quota::QuotaEntity;
-
-use crate::connect::explain;
-use crate::survey::settings::{self, is_denied, is_secret};
+use klog_survey::settings::{self, is_denied, is_secret};
 
 /// Moves set these and remove them again. They name brokers, so they fit no other cluster.
 const TRANSIENT: [&str; 2] =
@@ -17,6 +15,7 @@ const TRANSIENT: [&str; 2] =
 /// A part of the state, or the reason why this user cannot see it.
 pub type Section<T> = Result<T, MissingRight>;
 
+/// The permission that a user needs to see a part of the cluster.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("this user lacks the right {0}")]
 pub struct MissingRight(&'static str);
@@ -76,14 +75,14 @@ impl State {
     ///
     /// # Errors
     /// If the cluster does not answer, or refuses for another reason than a missing right.
-    pub async fn read(admin: &Admin, wanted: impl Fn(&str) -> bool) -> anyhow::Result<State> {
+    pub async fn read(admin: &Admin, wanted: &dyn Fn(&str) -> bool) -> Result<State, ClientError> {
         let (cluster, described, acls, quotas) = tokio::join!(
             admin.describe_cluster(),
             admin.describe_all_topics(),
             settings::acls(admin),
             admin.list_quotas(),
         );
-        let mut described = described.map_err(explain)?;
+        let mut described = described?;
         described.retain(|topic| !topic.internal && !topic.name.is_internal());
         let names = described.iter().map(|topic| topic.name.as_str()).filter(|name| wanted(name));
         let resources = names.map(|name| ConfigResource::Topic(name.to_owned()));
@@ -116,7 +115,7 @@ impl State {
             all
         });
         Ok(State {
-            brokers: cluster.map_err(explain)?.brokers.len(),
+            brokers: cluster?.brokers.len(),
             configs: entries.map(|it| Values::of(it, ConfigSource::DynamicDefaultBroker)),
             topics,
             acls: section(acls, "describe on cluster")?,
@@ -125,10 +124,13 @@ impl State {
     }
 }
 
-fn section<T>(result: Result<T, ClientError>, right: &'static str) -> anyhow::Result<Section<T>> {
+fn section<T>(
+    result: Result<T, ClientError>,
+    right: &'static str,
+) -> Result<Section<T>, ClientError> {
     match result {
         Ok(found) => Ok(Ok(found)),
         Err(error) if is_denied(&error) => Ok(Err(MissingRight(right))),
-        Err(error) => Err(explain(error)),
+        Err(error) => Err(error),
     }
 }

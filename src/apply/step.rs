@@ -1,17 +1,12 @@
-//! The steps of a plan, and how they are printed.
+//! The steps of a plan, with the lines that describe them.
 
-use std::fmt::Write as _;
-
-use clap::builder::styling::{AnsiColor, Style};
 use klog_auth::Acl;
 use klog_base::{TopicName, ms_text};
 use klog_client::{ConfigChange, ConfigResource, NewTopic};
 use klog_quota::QuotaEntity;
 use serde::Serialize;
 
-use super::yaml::Place;
-use crate::output::{ListFormat, Row, Rows, Stdout, or_dash};
-use klog_base::{printable};
+use crate::yaml::Place;
 
 /// One request to the cluster.
 pub enum Action {
@@ -49,13 +44,13 @@ impl Action {
 }
 
 pub struct Step {
-    pub action: Action,
+    pub(crate) action: Action,
     /// At least one.
     pub lines: Vec<Line>,
     /// The configs that the step sets, to find the line of one that the cluster refuses.
-    pub keys: Vec<(String, Place)>,
+    pub(crate) keys: Vec<(String, Place)>,
     /// `None` for a deletion.
-    pub place: Option<Place>,
+    pub(crate) place: Option<Place>,
 }
 
 impl Step {
@@ -93,17 +88,16 @@ pub struct Line {
     pub to: Option<String>,
     pub deletes_records: bool,
     pub warning: Option<String>,
-    pub dry_run: bool,
 }
 
 impl Line {
-    pub fn new(change: Verb, kind: &'static str, name: Option<String>) -> Line {
+    pub(crate) fn new(change: Verb, kind: &'static str, name: Option<String>) -> Line {
         let (key, from, to, warning) = (None, None, None, None);
-        Line { change, kind, name, key, from, to, deletes_records: false, warning, dry_run: false }
+        Line { change, kind, name, key, from, to, deletes_records: false, warning }
     }
 
     /// The line for one value of the same subject.
-    pub fn of_key(&self, key: &str, from: Option<String>, to: Option<String>) -> Line {
+    pub(crate) fn of_key(&self, key: &str, from: Option<String>, to: Option<String>) -> Line {
         let change = match (&from, &to) {
             (None, _) => Verb::Create,
             (_, None) => Verb::Delete,
@@ -112,7 +106,7 @@ impl Line {
         Line { change, key: Some(key.to_owned()), from, to, ..self.clone() }
     }
 
-    pub fn with_loss(self, loss: Option<String>) -> Line {
+    pub(crate) fn with_loss(self, loss: Option<String>) -> Line {
         Line { deletes_records: loss.is_some(), warning: loss, ..self }
     }
 
@@ -125,7 +119,8 @@ impl Line {
         }
     }
 
-    fn text(&self) -> String {
+    /// For example `topic orders: partitions 3 -> 6`.
+    pub fn text(&self) -> String {
         let is_time = self.key.as_ref().is_some_and(|key| key.ends_with(".ms"));
         let shown = |value: &String| match value.parse() {
             Ok(ms) if is_time => ms_text(ms),
@@ -139,50 +134,4 @@ impl Line {
             None => format!("{}: {values}", self.subject()),
         }
     }
-}
-
-impl Row for Line {
-    const HEADER: &'static [&'static str] =
-        &["change", "kind", "name", "key", "from", "to", "warning"];
-
-    fn cells(&self) -> Vec<String> {
-        let change = match self.change {
-            Verb::Create => "create",
-            Verb::Change => "change",
-            Verb::Delete => "delete",
-        };
-        let rest = [&self.name, &self.key, &self.from, &self.to, &self.warning].map(or_dash);
-        [change, self.kind].map(str::to_owned).into_iter().chain(rest).collect()
-    }
-}
-
-/// # Errors
-/// If stdout cannot be written.
-pub fn print(steps: &[Step], dry_run: bool, format: ListFormat) -> anyhow::Result<()> {
-    let lines = steps.iter().flat_map(|step| &step.lines);
-    if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        lines.cloned().try_for_each(|line| rows.push(Line { dry_run, ..line }))?;
-        return rows.finish();
-    }
-    let is_coloured =
-        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
-    let paint = |colour: AnsiColor| if is_coloured { colour.on_default() } else { Style::new() };
-    let mut text = String::new();
-    for line in lines {
-        let (sign, style) = match line.change {
-            Verb::Create => ('+', paint(AnsiColor::Green)),
-            Verb::Change => ('~', paint(AnsiColor::Yellow)),
-            Verb::Delete => ('-', paint(AnsiColor::Red)),
-        };
-        writeln!(text, "{style}{sign}{style:#} {}", printable(line.text().as_bytes()))?;
-        if let Some(warning) = &line.warning {
-            let style =
-                paint(if line.deletes_records { AnsiColor::Red } else { AnsiColor::Yellow });
-            writeln!(text, "  {style}! {}{style:#}", printable(warning.as_bytes()))?;
-        }
-    }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
 }

@@ -25,14 +25,25 @@ impl fmt::Display for Place {
 
 impl Place {
     pub fn problem(&self, text: impl Into<String>) -> Problem {
-        Problem { place: self.clone(), text: text.into() }
+        Problem { place: self.clone(), text: text.into(), config: None }
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A mistake in a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     pub place: Place,
     pub text: String,
+    /// Set if the line has a config that the cluster may accept in another way.
+    pub config: Option<UnmanagedConfig>,
+}
+
+/// A config whose value brokers hide, so that no plan could compare it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnmanagedConfig {
+    Secret,
+    /// Only a plugin could know the name.
+    Unknown,
 }
 
 /// Aliases share their value, so that nested ones cannot fill the memory.

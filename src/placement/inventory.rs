@@ -3,20 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::TopicName;
-use klog_client::{Admin, Reassignment, RegisteredBroker};
+use klog_client::{Admin, ClientError, Reassignment, RegisteredBroker};
+use klog_survey::lookup::{self, Partition};
 
-use crate::cluster::{self, Partition};
-use crate::cmd::cluster::placement::{Broker, Replicas};
-use crate::connect::explain;
+use crate::solver::{Broker, Replicas};
 
 pub struct Inventory {
-    pub partitions: BTreeMap<Partition, Placed>,
-    pub brokers: Vec<RegisteredBroker>,
+    pub(crate) partitions: BTreeMap<Partition, Placed>,
+    pub(crate) brokers: Vec<RegisteredBroker>,
 }
 
 /// A partition with its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Placed {
+pub(crate) struct Placed {
     /// If the partition moves, its replicas after the move.
     pub replicas: Replicas,
     /// If the partition moves, its replicas before the move.
@@ -26,7 +25,7 @@ pub struct Placed {
 impl Inventory {
     /// # Errors
     /// If no broker answers.
-    pub async fn take(admin: &Admin) -> anyhow::Result<Inventory> {
+    pub async fn take(admin: &Admin) -> Result<Inventory, ClientError> {
         Inventory::with(admin, None).await
     }
 
@@ -34,14 +33,14 @@ impl Inventory {
     ///
     /// # Errors
     /// Also if the topic cannot be described.
-    pub async fn with(admin: &Admin, topic: Option<&TopicName>) -> anyhow::Result<Inventory> {
-        let brokers = admin.describe_brokers().await.map_err(explain)?;
-        let listed = admin.list_topics().await.map_err(explain)?;
+    pub async fn with(admin: &Admin, topic: Option<&TopicName>) -> Result<Inventory, ClientError> {
+        let brokers = admin.describe_brokers().await?;
+        let listed = admin.list_topics().await?;
         let names = listed.into_iter().map(|topic| topic.name).chain(topic.cloned());
         let names = Vec::from_iter(BTreeSet::from_iter(names));
         let topics =
-            if names.is_empty() { Vec::new() } else { cluster::describe(admin, &names).await? };
-        let moving = admin.list_reassignments().await.map_err(explain)?;
+            if names.is_empty() { Vec::new() } else { lookup::describe(admin, &names).await? };
+        let moving = admin.list_reassignments().await?;
         let moving: BTreeMap<(&str, i32), &Reassignment> =
             moving.iter().map(|it| ((it.topic.as_str(), it.partition), it)).collect();
         let sizes = sizes(admin, &brokers).await;
@@ -73,7 +72,7 @@ impl Inventory {
     }
 
     /// The brokers whose replicas may stay: all but `drained`. Only unfenced ones take more.
-    pub fn open_brokers(&self, drained: Option<i32>) -> Vec<Broker> {
+    pub(crate) fn open_brokers(&self, drained: Option<i32>) -> Vec<Broker> {
         let registered = self.brokers.iter().map(|broker| Broker {
             id: broker.info.id,
             rack: broker.info.rack.clone(),

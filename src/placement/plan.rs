@@ -1,14 +1,17 @@
-//! The partitions to move, with the bytes to copy.
+//! Plans moves: the partitions that get other replicas, with the bytes to copy. Pure.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use klog_base::TopicName;
 use klog_client::ReplicaMove;
-use serde::Serialize;
+use klog_survey::lookup::Partition;
 
-use super::inventory::Placed;
-use crate::cluster::Partition;
-use crate::output::{ListFormat, Row, Rows, count, note, size};
+use crate::error::MoveError;
+use crate::inventory::{Inventory, Placed};
+use crate::solver::{self, Replicas};
 
 #[derive(Default)]
-pub struct Plan {
+pub struct MovePlan {
     pub moves: Vec<Move>,
 }
 
@@ -24,41 +27,129 @@ pub struct Move {
     is_running: bool,
 }
 
-#[derive(Serialize)]
-struct MoveRow {
-    topic: String,
-    partition: i32,
-    from: Vec<i32>,
-    to: Vec<i32>,
-    copy_bytes: i64,
-    dry_run: bool,
-}
-
-impl Row for MoveRow {
-    const HEADER: &'static [&'static str] = &["topic", "partition", "from", "to", "copy"];
-    const NUMBERS: &'static [&'static str] = &["partition", "copy"];
-
-    fn cells(&self) -> Vec<String> {
-        let mut cells = self.plain();
-        cells[4] = size(u64::try_from(self.copy_bytes).unwrap_or_default());
-        cells
+impl MovePlan {
+    /// Gives the `selected` partitions the replicas `to`, the preferred leader first.
+    ///
+    /// # Errors
+    /// If one of the brokers does not exist.
+    pub fn assign(
+        inventory: &Inventory,
+        selected: &[Partition],
+        to: &[i32],
+    ) -> Result<MovePlan, MoveError> {
+        if let Some(&id) = to.iter().find(|id| !inventory.has_broker(**id)) {
+            return Err(MoveError::UnknownBroker { id });
+        }
+        let mut plan = MovePlan::default();
+        for partition in selected {
+            if let Some(now) = inventory.partitions.get(partition) {
+                plan.add(partition, now, to.to_vec());
+            }
+        }
+        Ok(plan)
     }
 
-    fn plain(&self) -> Vec<String> {
-        let ids = |ids: &[i32]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            ids(&self.from),
-            ids(&self.to),
-            self.copy_bytes.to_string(),
-        ]
+    /// Spreads the `selected` partitions of a topic evenly over racks and brokers.
+    ///
+    /// # Errors
+    /// If a partition has more replicas than there are brokers.
+    pub fn spread(
+        inventory: &Inventory,
+        topic: &TopicName,
+        selected: &[Partition],
+    ) -> Result<MovePlan, MoveError> {
+        let (own, other): (Vec<_>, Vec<_>) =
+            inventory.partitions.iter().partition(|((name, _), _)| name == topic);
+        let mut others: BTreeMap<i32, usize> = BTreeMap::new();
+        for broker in other.iter().flat_map(|(_, placed)| &placed.replicas.brokers) {
+            *others.entry(*broker).or_default() += 1;
+        }
+        let replicas: Vec<Replicas> =
+            own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
+        let selected: BTreeSet<&Partition> = selected.iter().collect();
+        let is_selected = |at: usize| selected.contains(own[at].0);
+        let brokers = inventory.open_brokers(None);
+        let spread = solver::spread(&replicas, is_selected, &brokers, &others)?;
+        let mut plan = MovePlan::default();
+        for ((partition, now), to) in own.into_iter().zip(spread) {
+            if selected.contains(partition) {
+                plan.add(partition, now, to);
+            }
+        }
+        Ok(plan)
     }
-}
 
-impl Plan {
+    /// Spreads the replicas, preferred leaders and bytes of all topics evenly.
+    ///
+    /// # Errors
+    /// As [`MovePlan::spread`].
+    pub fn rebalance(inventory: &Inventory) -> Result<MovePlan, MoveError> {
+        let all = Vec::from_iter(&inventory.partitions);
+        let topics = all.chunk_by(|(one, _), (other, _)| one.0 == other.0);
+        let topics: Vec<Vec<Replicas>> =
+            topics.map(|topic| topic.iter().map(|(_, it)| it.replicas.clone()).collect()).collect();
+        let placed = solver::rebalance(&topics, &inventory.open_brokers(None))?;
+        let mut plan = MovePlan::default();
+        all.into_iter().zip(placed).for_each(|((partition, now), to)| plan.add(partition, now, to));
+        Ok(plan)
+    }
+
+    /// Leaves no replica on a node.
+    ///
+    /// # Errors
+    /// If the other brokers are too few for a partition.
+    pub fn drain(inventory: &Inventory, node: i32) -> Result<MovePlan, MoveError> {
+        let all: Vec<_> = inventory.partitions.iter().collect();
+        let replicas: Vec<Replicas> =
+            all.iter().map(|(_, placed)| placed.replicas.clone()).collect();
+        let brokers = inventory.open_brokers(Some(node));
+        let after = solver::drain(&replicas, &brokers).map_err(|source| {
+            let (topic, partition) = all[source.partition].0.clone();
+            MoveError::CannotLeave { topic, partition, node, source }
+        })?;
+        let mut plan = MovePlan::default();
+        for ((partition, now), to) in all.into_iter().zip(after) {
+            let is_here = now.replicas.brokers.contains(&node);
+            if is_here || now.moves_from.as_ref().is_some_and(|from| from.contains(&node)) {
+                plan.add(partition, now, to);
+            }
+        }
+        Ok(plan)
+    }
+
+    /// Gives each partition of a topic `replicas` replicas. Those on stopped brokers go first.
+    ///
+    /// # Errors
+    /// If too few brokers run.
+    pub fn resize(
+        inventory: &Inventory,
+        topic: &TopicName,
+        replicas: usize,
+    ) -> Result<MovePlan, MoveError> {
+        let brokers = inventory.open_brokers(None);
+        let is_stopped =
+            |id: &i32| !brokers.iter().any(|broker| broker.id == *id && broker.is_open);
+        let own =
+            Vec::from_iter(inventory.partitions.iter().filter(|((name, _), _)| name == topic));
+        let mut wanted: Vec<Replicas> =
+            own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
+        for Replicas { brokers, .. } in &mut wanted {
+            if brokers.len() > replicas {
+                brokers.sort_by_key(is_stopped);
+            }
+            // A replica on a broker that does not exist is moved to the best one.
+            *brokers = brokers.iter().copied().chain((1..).map(|id| -id)).take(replicas).collect();
+        }
+        let placed = solver::drain(&wanted, &brokers).map_err(|error| {
+            MoveError::TooManyReplicas { topic: topic.clone(), replicas, brokers: error.brokers }
+        })?;
+        let mut plan = MovePlan::default();
+        own.into_iter().zip(placed).for_each(|((partition, now), to)| plan.add(partition, now, to));
+        Ok(plan)
+    }
+
     /// Adds a partition if its replicas change, or are already changing in this way.
-    pub fn add(&mut self, partition: &Partition, now: &Placed, to: Vec<i32>) {
+    fn add(&mut self, partition: &Partition, now: &Placed, to: Vec<i32>) {
         let is_target = now.replicas.brokers == to;
         if is_target && now.moves_from.is_none() {
             return;
@@ -77,34 +168,12 @@ impl Plan {
     }
 
     /// The requests for the controller. It already knows of running moves.
-    pub fn requests(&self) -> Vec<ReplicaMove> {
+    pub(crate) fn requests(&self) -> Vec<ReplicaMove> {
         let request = |one: &Move| {
             let ((topic, partition), replicas) = (one.partition.clone(), Some(one.to.clone()));
             ReplicaMove { topic, partition, replicas }
         };
         self.moves.iter().filter(|one| !one.is_running).map(request).collect()
-    }
-
-    pub fn print(&self, dry_run: bool, format: ListFormat) -> anyhow::Result<()> {
-        let mut rows = Rows::new(format);
-        for one in &self.moves {
-            rows.push(MoveRow {
-                topic: one.partition.0.to_string(),
-                partition: one.partition.1,
-                from: one.from.clone(),
-                to: one.to.clone(),
-                copy_bytes: one.copy_bytes(),
-                dry_run,
-            })?;
-        }
-        rows.finish()?;
-        if !self.moves.is_empty() {
-            let would = if dry_run { "would move" } else { "moving" };
-            let partitions = count(self.moves.len(), "partition");
-            let bytes = size(u64::try_from(self.copy_bytes()).unwrap_or_default());
-            note(format!("{would} {partitions}, {bytes} to copy"));
-        }
-        Ok(())
     }
 }
 

@@ -3,11 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
-use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_client::{Admin, ClientError, ConfigChange, ConfigOp, ConfigResource};
 
-use super::plan::Plan;
-use crate::connect::explain;
+use crate::error::MoveError;
+use crate::plan::MovePlan;
 
 const RATES: [&str; 2] =
     ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
@@ -20,10 +19,10 @@ type Changes = Vec<(ConfigResource, Vec<ConfigChange>)>;
 /// cannot be asked.
 pub async fn limit(
     admin: &Admin,
-    plan: &Plan,
+    plan: &MovePlan,
     rate: u64,
     running: &BTreeSet<i32>,
-) -> anyhow::Result<()> {
+) -> Result<(), MoveError> {
     let mut topics: BTreeMap<&str, [Vec<String>; 2]> = BTreeMap::new();
     let mut brokers = BTreeSet::new();
     for one in plan.moves.iter().filter(|one| one.added().next().is_some()) {
@@ -48,15 +47,21 @@ pub async fn limit(
         (ConfigResource::Broker(Some(id)), rates.to_vec())
     });
     let changes: Changes = of_topics.chain(of_brokers).collect();
-    alter(admin, &changes).await.context("cannot limit the speed of the copies")
+    alter(admin, &changes).await.map_err(MoveError::ThrottleNotSet)
 }
 
-/// Removes the limit from these topics, and from these brokers.
-pub async fn release(
+/// Removes the limit from those of the topics that do not move any more, and from all brokers if no
+/// topic does.
+///
+/// # Errors
+/// If no broker answers, or the cluster refuses.
+pub async fn release_throttles(
     admin: &Admin,
-    topics: &BTreeSet<String>,
-    brokers: &BTreeSet<i32>,
-) -> anyhow::Result<()> {
+    mut topics: BTreeSet<String>,
+) -> Result<(), MoveError> {
+    let moving = admin.list_reassignments().await?;
+    topics.retain(|topic| moving.iter().all(|it| it.topic != *topic));
+    let brokers = if moving.is_empty() { running(admin).await? } else { BTreeSet::new() };
     let remove = |name: &str| ConfigChange { name: name.into(), op: ConfigOp::Delete, value: None };
     let of_topics = topics.iter().map(|topic| {
         (ConfigResource::Topic(topic.clone()), [LEADERS, FOLLOWERS].map(remove).to_vec())
@@ -64,12 +69,18 @@ pub async fn release(
     let of_brokers =
         brokers.iter().map(|id| (ConfigResource::Broker(Some(*id)), RATES.map(remove).to_vec()));
     let changes: Changes = of_topics.chain(of_brokers).collect();
-    alter(admin, &changes).await.context("cannot remove the limit from the copies")
+    alter(admin, &changes).await.map_err(MoveError::ThrottleNotRemoved)
 }
 
-async fn alter(admin: &Admin, changes: &Changes) -> anyhow::Result<()> {
-    for (_, altered) in admin.alter_configs(changes, false).await.map_err(explain)? {
-        altered.map_err(explain)?;
+/// The brokers that take part in the cluster.
+pub async fn running(admin: &Admin) -> Result<BTreeSet<i32>, ClientError> {
+    let brokers = admin.describe_cluster().await?.brokers;
+    Ok(brokers.into_iter().map(|broker| broker.id).collect())
+}
+
+async fn alter(admin: &Admin, changes: &Changes) -> Result<(), ClientError> {
+    for (_, altered) in admin.alter_configs(changes, false).await? {
+        altered?;
     }
     Ok(())
 }

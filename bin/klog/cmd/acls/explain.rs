@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
+use klog_apply::acl_syntax::{Target, operation, principal, target};
 use klog_auth::{
     AclFilter, AclIndex, Client, Operation, PatternFilter, PatternType, Permission, Principal,
     Verdict,
@@ -10,7 +11,6 @@ use klog_auth::{
 use klog_client::{Admin, ConfigResource};
 use serde::Serialize;
 
-use super::rule::{Target, operation, principal, target};
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::exit::{advise, usage};

@@ -1,8 +1,9 @@
 //! `klog acls list`
 
+use klog_apply::acl_syntax::{Target, principal, target};
 use klog_auth::{AclFilter, PatternFilter, Principal};
 
-use super::rule::{Listed, Target, principal, target};
+use super::rule::Listed;
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::output::Rows;

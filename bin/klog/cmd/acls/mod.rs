@@ -8,7 +8,6 @@ mod rule;
 
 use clap::Subcommand;
 
-pub use self::rule::{operation, principal, target};
 use crate::admin_args;
 use crate::logging::LogArgs;
 

@@ -1,56 +1,18 @@
 //! How ACLs look on the command line and in lists.
 
+use klog_apply::acl_syntax::{Target, operation, principal, target};
 use klog_auth::{
-    Acl, AclFilter, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternFilter, PatternType,
-    Permission, Principal, ResourceType, WILDCARD,
+    Acl, AclFilter, AclHost, InvalidHost, Operation, PatternFilter, Permission, Principal, WILDCARD,
 };
 use serde::Serialize;
 
 use crate::output::Row;
-
-/// The resources of an option: `topic:orders`, `topic:ord*` or `cluster`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Target {
-    pub resource: ResourceType,
-    pub pattern: PatternType,
-    pub name: String,
-}
-
-/// Parses a principal, such as `User:alice`.
-pub fn principal(text: &str) -> Result<Principal, String> {
-    let parsed = Principal::parse(text).filter(|principal| !principal.name.is_empty());
-    parsed.ok_or_else(|| format!("write User:{}", text.trim_matches(':')))
-}
 
 fn host(text: &str) -> Result<String, InvalidHost> {
     Ok(match AclHost::parse(text)? {
         AclHost::Address(address) => address.to_string(),
         AclHost::Any | AclHost::Range(_) => text.to_owned(),
     })
-}
-
-pub fn operation(text: &str) -> Result<Operation, String> {
-    let all =
-        || Operation::ALL.iter().map(|operation| operation.word()).collect::<Vec<_>>().join(", ");
-    Operation::parse(text).ok_or_else(|| format!("operations are {}", all()))
-}
-
-pub fn target(text: &str) -> Result<Target, String> {
-    let (kind, name) = text.split_once(':').unwrap_or((text, ""));
-    let types = || ResourceType::ALL.iter().map(|kind| kind.word()).collect::<Vec<_>>().join(", ");
-    let resource = ResourceType::parse(kind).ok_or_else(|| format!("resources are {}", types()))?;
-    let (pattern, name) = match (resource, name.strip_suffix('*')) {
-        (ResourceType::Cluster, _) if name.is_empty() || name == CLUSTER_NAME => {
-            (PatternType::Literal, CLUSTER_NAME)
-        }
-        (ResourceType::Cluster, _) => return Err("the cluster has no name: write cluster".into()),
-        (_, Some(prefix)) if !prefix.is_empty() => (PatternType::Prefixed, prefix),
-        _ => (PatternType::Literal, name),
-    };
-    match name.is_empty() {
-        true => Err(format!("write {resource}:NAME, {resource}:PREFIX* or {resource}:* for all")),
-        false => Ok(Target { resource, pattern, name: name.into() }),
-    }
 }
 
 /// Options that name rules. Without one of them, a filter selects any value.
@@ -175,26 +137,5 @@ impl Row for Listed {
             self.operation.into(),
             self.host.clone(),
         ]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn resource_may_end_in_a_star() {
-        let parse = |text| {
-            let target = target(text).expect(text);
-            (target.resource.word(), target.pattern.word(), target.name)
-        };
-        assert_eq!(parse("topic:orders"), ("topic", "literal", "orders".into()));
-        assert_eq!(parse("topic:ord*"), ("topic", "prefixed", "ord".into()));
-        assert_eq!(parse("Group:*"), ("group", "literal", "*".into()));
-        assert_eq!(parse("cluster"), ("cluster", "literal", "kafka-cluster".into()));
-        assert_eq!(parse("TransactionalId:a:b"), ("transactional-id", "literal", "a:b".into()));
-        for wrong in ["orders", "topic", "topic:", "cluster:x"] {
-            assert!(target(wrong).is_err(), "{wrong}");
-        }
     }
 }

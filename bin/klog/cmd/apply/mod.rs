@@ -1,40 +1,24 @@
-//! `klog apply`: [`manifest`] reads the files, [`state`] reads the cluster, [`plan`] compares them,
-//! and [`requests`] lets the cluster validate the steps and then take them.
+//! `klog apply`
 
-mod manifest;
-mod plan;
-mod requests;
-mod risk;
-pub mod state;
-mod step;
-mod yaml;
+mod lines;
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
-use std::time::Duration;
+use std::io::{IsTerminal as _, Read as _};
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use klog_apply::{ApplyError, Manifest, Plan, Problem, UnmanagedConfig, ValueParsers, Work};
+use klog_base::decode_text;
 use klog_client::Admin;
-use tokio::time::Instant;
 
-use self::manifest::Manifest;
-use self::plan::Plan;
-use self::state::State;
-use self::step::Step;
-use self::yaml::Problem;
 use crate::admin_args::{self, Common, Destroy};
-use crate::exit::advise;
+use crate::connect::explain;
+use crate::exit::{advise, usage};
 use crate::logging::{LogArgs, wants_progress};
+use crate::moves::resize;
 use crate::output::{Failures, count, note};
 use crate::survey::with_spinner;
+use crate::values::{duration, size, whole_name};
 
-/// In a quota, the name for each user, client or address without a quota of its own.
-pub const DEFAULT: &str = "<default>";
-/// In place of a topic's configs: klog leaves them as they are.
-pub const UNMANAGED: &str = "unmanaged";
-
-/// All brokers know of a change by then.
-const METADATA_LAG: Duration = Duration::from_secs(10);
 /// More problems than these are only counted.
 const SHOWN: usize = 20;
 
@@ -75,27 +59,53 @@ pub struct Args {
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    let manifest = Manifest::read(&manifest::sources(&args.files)?).map_err(refusal)?;
+    let parsers = ValueParsers { duration, size, whole_name };
+    let manifest = Manifest::read(&sources(&args.files)?, parsers).map_err(refusal)?;
     admin_args::run(log, apply(&args, &manifest, wants_progress(log)))
 }
 
-async fn compare(admin: &Admin, manifest: &Manifest, prune: bool) -> anyhow::Result<Plan> {
-    let state = State::read(admin, |name| manifest.topics.contains_key(name)).await?;
-    Ok(Plan::make(manifest, &state, prune))
+/// The names and texts of the files.
+///
+/// # Errors
+/// If a file cannot be read, or is no text.
+fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
+    if files.is_empty() && std::io::stdin().is_terminal() {
+        return Err(advise(
+            usage("name a file to apply"),
+            "`klog export > cluster.yaml` makes one",
+        ));
+    }
+    let source = |path: &Path| {
+        let mut bytes = Vec::new();
+        let (name, read) = match path == Path::new("-") {
+            true => ("stdin".to_owned(), std::io::stdin().read_to_end(&mut bytes)),
+            false => {
+                let file = std::fs::File::open(path);
+                (path.display().to_string(), file.and_then(|mut it| it.read_to_end(&mut bytes)))
+            }
+        };
+        read.with_context(|| format!("cannot read {name}"))?;
+        let text = decode_text(&bytes).with_context(|| format!("cannot read {name}"))?;
+        Ok((name, text.into_owned()))
+    };
+    match files {
+        [] => Ok(vec![source(Path::new("-"))?]),
+        files => files.iter().map(|path| source(path)).collect(),
+    }
 }
 
 async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow::Result<()> {
     let admin = admin_args::admin(&args.common).await?;
     let planning = async {
-        let mut plan = compare(&admin, manifest, args.prune).await?;
-        requests::validate(&admin, &mut plan).await.map(|()| plan)
+        let mut plan = klog_apply::compare(&admin, manifest, args.prune).await.map_err(explain)?;
+        klog_apply::validate(&admin, &mut plan).await.map_err(explain_apply).map(|()| plan)
     };
     let plan = with_spinner(shows_progress, "comparing", planning).await?;
     if !plan.problems.is_empty() {
         return Err(refusal(plan.problems));
     }
     let dry_run = args.destroy.change.dry_run;
-    step::print(&plan.steps, dry_run, args.common.format)?;
+    lines::print(&plan.steps, dry_run, args.common.format)?;
     plan.skipped.iter().for_each(|skipped| note(format!("skipped {skipped}")));
     if plan.kept > 0 {
         let kept = count(plan.kept, "item");
@@ -115,8 +125,8 @@ async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow
         args.destroy.confirm(&question).await?;
         execute(&admin, args, &plan, shows_progress).await?;
         // A script may use the changes at once, and a second `apply` must find nothing.
-        with_spinner(shows_progress, "verifying", until_visible(&admin, args, manifest, &plan))
-            .await?;
+        let verifying = klog_apply::until_visible(&admin, manifest, &plan);
+        with_spinner(shows_progress, "verifying", verifying).await.map_err(explain_apply)?;
         note(format!("{changes} applied"));
     }
     if plan.skipped.is_empty() {
@@ -133,9 +143,8 @@ async fn execute(
     shows_progress: bool,
 ) -> anyhow::Result<()> {
     let mut done = 0;
-    for alike in plan.steps.chunk_by(|a, b| a.action.goes_with(&b.action)) {
-        let taking = requests::take(admin, alike, (&args.destroy.change, &args.common));
-        let results = with_spinner(shows_progress, "applying", taking).await;
+    for (alike, work) in klog_apply::batches(plan) {
+        let results = with_spinner(shows_progress, "applying", take(admin, args, work)).await;
         let mut failures = Failures::default();
         for (step, result) in alike.iter().zip(results) {
             match result {
@@ -143,7 +152,6 @@ async fn execute(
                 Err(error) => failures.add(error.context(format!("cannot {}", step.summary()))),
             }
         }
-        // Later steps delete what the failed ones were to replace.
         failures.finish().inspect_err(|_| {
             let all = count(plan.changes(), "change");
             note(format!("stopped after {done} of {all}; the same command continues"));
@@ -152,35 +160,47 @@ async fn execute(
     Ok(())
 }
 
-/// Waits until the brokers show the changes of a plan.
-async fn until_visible(
-    admin: &Admin,
-    args: &Args,
-    manifest: &Manifest,
-    taken: &Plan,
-) -> anyhow::Result<()> {
-    let begun = Instant::now();
-    let taken = BTreeSet::from_iter(taken.steps.iter().map(Step::summary));
-    loop {
-        let plan = compare(admin, manifest, args.prune).await;
-        let plan = plan.context("the changes were accepted, but klog cannot verify them")?;
-        let mut left = plan.steps.iter().map(Step::summary);
-        let Some(left) = left.find(|step| taken.contains(step)) else { return Ok(()) };
-        if begun.elapsed() > METADATA_LAG {
-            let error = anyhow::anyhow!("the cluster accepted, but does not show: {left}");
-            return Err(advise(error, "--dry-run shows the remaining difference"));
+/// Returns a result for each step.
+async fn take(admin: &Admin, args: &Args, work: Work<'_>) -> Vec<anyhow::Result<()>> {
+    match work {
+        Work::Send(requests) => {
+            requests.send(admin).await.into_iter().map(|sent| sent.map_err(explain)).collect()
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        Work::Resize(topics) => {
+            let mut results = Vec::new();
+            for (topic, replicas) in topics {
+                results.push(resize(admin, topic, replicas, false, args.common.format).await);
+            }
+            results
+        }
+    }
+}
+
+fn explain_apply(error: ApplyError) -> anyhow::Error {
+    match &error {
+        ApplyError::NotValidated { source, .. } | ApplyError::NotVerified(source) => {
+            explain(source.clone()).context(error.to_string())
+        }
+        ApplyError::NotVisible { .. } => advise(error, "--dry-run shows the remaining difference"),
     }
 }
 
 /// One error for all problems of the files.
-fn refusal(mut problems: Vec<Problem>) -> anyhow::Error {
+fn refusal(problems: Vec<Problem>) -> anyhow::Error {
+    let elsewhere = "`klog cluster configs --set` sets it";
+    let with_hint = |Problem { place, text, config }| match config {
+        None => (place, text),
+        Some(UnmanagedConfig::Secret) => (place, format!("{text}; {elsewhere}")),
+        Some(UnmanagedConfig::Unknown) => {
+            (place, format!("{text}; if a plugin has it, {elsewhere}"))
+        }
+    };
+    let mut problems = Vec::from_iter(problems.into_iter().map(with_hint));
     problems.sort();
     problems.dedup();
     let mut text =
         format!("the files have {}; nothing was changed", count(problems.len(), "problem"));
-    for Problem { place, text: problem } in problems.iter().take(SHOWN) {
+    for (place, problem) in problems.iter().take(SHOWN) {
         text.push_str(&format!("\n  {place}: {problem}"));
     }
     if problems.len() > SHOWN {

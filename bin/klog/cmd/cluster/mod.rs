@@ -5,7 +5,6 @@ mod disks;
 mod elect;
 mod features;
 mod moves;
-mod placement;
 mod quorum;
 mod recover;
 mod scrub;
@@ -15,8 +14,6 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use klog_survey::address;
-
-pub use self::moves::resize;
 
 use crate::admin_args::{self, Common};
 use crate::logging::LogArgs;

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use klog_apply::acl_syntax::principal;
 use klog_auth::Principal;
 use serde::Serialize;
 
 use super::explain;
 use super::list::ListedToken;
 use crate::admin_args::{Change, Common, admin};
-use crate::cmd::acls::principal;
 use crate::output::{ListFormat, Outcome, Stdout, local_time, note};
 use crate::values;
 

@@ -8,9 +8,9 @@ use super::change::TopicChange;
 use super::explain_topic;
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster;
-use crate::cmd::cluster::resize;
 use crate::connect::explain;
 use crate::exit::{Hint as _, usage};
+use crate::moves::resize;
 use crate::output::{Outcome, count};
 use crate::values;
 
@@ -52,8 +52,8 @@ pub struct Args {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     if let Some(replicas) = args.replication_factor {
-        let (admin, options) = (admin(&args.common).await?, (&args.change, &args.common));
-        return resize(&admin, &args.name, replicas.into(), options).await;
+        let (admin, dry_run) = (admin(&args.common).await?, args.change.dry_run);
+        return resize(&admin, &args.name, replicas.into(), dry_run, args.common.format).await;
     }
     let set = |(key, value): &(String, String)| (key.clone(), Some(value.clone()));
     let unset = |key: &String| (key.clone(), None);

@@ -1,14 +1,13 @@
-//! Cancels moves: the partitions keep the replicas that they had before.
+//! `--cancel` of `klog cluster move` and `drain`.
 
-use std::collections::BTreeSet;
-
-use klog_base::{ErrorCode, TopicName};
-use klog_client::{Admin, Reassignment, ReplicaMove};
+use klog_base::TopicName;
+use klog_client::{Admin, Reassignment};
+use klog_placement::{Cancellation, release_throttles, running_moves};
 use serde::Serialize;
 
 use super::MoveOptions;
-use super::execute::release_unused;
 use crate::connect::explain;
+use crate::moves::explain_move;
 use crate::output::{Outcome, note};
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
@@ -29,48 +28,35 @@ impl CancelledMove<'_> {
 pub async fn cancel(
     admin: &Admin,
     options: &MoveOptions,
-    wanted: impl Fn(&Reassignment) -> bool,
+    wanted: &dyn Fn(&Reassignment) -> bool,
 ) -> anyhow::Result<()> {
     let dry_run = options.change.dry_run;
     let mut outcome = Outcome::new(dry_run, options.common.format);
-    let moving = admin.list_reassignments().await.map_err(explain)?;
-    let moves: Vec<ReplicaMove> = moving
-        .iter()
-        .filter(|it| wanted(it))
-        .filter_map(|it| {
-            let (topic, partition) = (TopicName::new(&it.topic).ok()?, it.partition);
-            Some(ReplicaMove { topic, partition, replicas: None })
-        })
-        .collect();
+    let moves = running_moves(admin, wanted).await.map_err(explain)?;
     if moves.is_empty() {
         note("nothing moves: partitions that have moved already stay where they are");
         return Ok(());
     }
     if dry_run {
-        for one in &moves {
-            let would = format!("cancel the move of {}[{}]", one.topic, one.partition);
-            outcome.done(CancelledMove::of(&one.topic, one.partition), would, String::new())?;
+        for (topic, partition) in &moves {
+            let would = format!("cancel the move of {topic}[{partition}]");
+            outcome.done(CancelledMove::of(topic, *partition), would, String::new())?;
         }
         return outcome.finish();
     }
-    for ((topic, partition), cancelled) in
-        admin.alter_reassignments(&moves).await.map_err(explain)?
-    {
-        match cancelled {
-            Ok(()) => {
+    for cancellation in klog_placement::cancel(admin, &moves).await.map_err(explain)? {
+        match cancellation {
+            Cancellation::Cancelled((topic, partition)) => {
                 let did = format!("cancelled the move of {topic}[{partition}]");
                 outcome.done(CancelledMove::of(&topic, partition), String::new(), did)?;
             }
-            Err(error) if error.code() == Some(ErrorCode::NoReassignmentInProgress) => {
+            Cancellation::TooLate((topic, partition)) => {
                 note(format!("{topic}[{partition}] has just moved"));
             }
-            Err(error) => {
-                let what = format!("cannot cancel the move of {topic}[{partition}]");
-                outcome.failed(explain(error).context(what));
-            }
+            Cancellation::Failed(error) => outcome.failed(explain_move(error)),
         }
     }
-    let topics: BTreeSet<String> = moves.iter().map(|one| one.topic.to_string()).collect();
-    release_unused(admin, topics).await?;
+    let topics = moves.iter().map(|(topic, _)| topic.to_string()).collect();
+    release_throttles(admin, topics).await.map_err(explain_move)?;
     outcome.finish()
 }

@@ -1,14 +1,13 @@
 //! `klog cluster drain`
 
 use klog_client::{Admin, Reassignment};
+use klog_placement::{Inventory, MoveError, MovePlan};
 
-use super::inventory::Inventory;
-use super::plan::Plan;
-use super::{MoveOptions, cancel, carry_out};
+use super::{MoveOptions, cancel};
 use crate::admin_args::admin;
-use crate::cmd::cluster::placement::{self, Replicas};
 use crate::exit::advise;
-use crate::logging::{LogArgs, wants_progress};
+use crate::logging::LogArgs;
+use crate::moves::explain_move;
 use crate::output::{count, note};
 
 /// Move all replicas off a node, so that it can be removed
@@ -39,19 +38,18 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&options.common).await?;
     if args.cancel {
         let leaves = |it: &Reassignment| it.removing.contains(&node);
-        return cancel::cancel(&admin, options, leaves).await;
+        return cancel::cancel(&admin, options, &leaves).await;
     }
-    let plan = plan(&admin, node).await?;
+    let plan = plan(&admin, node).await.map_err(explain_move)?;
     if plan.moves.is_empty() {
         note(format!("node {node} has no replicas"));
         return Ok(());
     }
-    let again = format!("klog cluster drain {node}{}", options.again());
-    carry_out(&admin, plan, options, wants_progress(log), again).await?;
+    options.command(&format!("klog cluster drain {node}"), log).carry_out(&admin, &plan).await?;
     if options.change.dry_run {
         return Ok(());
     }
-    let left = self::plan(&admin, node).await?.moves.len();
+    let left = self::plan(&admin, node).await.map_err(explain_move)?.moves.len();
     if left > 0 {
         let error = anyhow::anyhow!("node {node} has got {} meanwhile", count(left, "new replica"));
         let hint = format!(
@@ -63,33 +61,10 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn plan(admin: &Admin, node: i32) -> anyhow::Result<Plan> {
+async fn plan(admin: &Admin, node: i32) -> Result<MovePlan, MoveError> {
     let inventory = Inventory::take(admin).await?;
     if !inventory.has_broker(node) {
-        let error = anyhow::anyhow!("there is no broker with the id {node}");
-        return Err(advise(error, "`klog cluster` shows all nodes"));
+        return Err(MoveError::UnknownBroker { id: node });
     }
-    moves_off(&inventory, node)
-}
-
-/// The moves that leave no replica on a node.
-pub(super) fn moves_off(inventory: &Inventory, node: i32) -> anyhow::Result<Plan> {
-    let all: Vec<_> = inventory.partitions.iter().collect();
-    let replicas: Vec<Replicas> = all.iter().map(|(_, placed)| placed.replicas.clone()).collect();
-    let brokers = inventory.open_brokers(Some(node));
-    let after = placement::drain(&replicas, &brokers).map_err(|error| {
-        let (topic, number) = all[error.partition].0;
-        let fewer = error.brokers.max(1);
-        let hint = format!("start another node first, or `klog topics alter {topic} -r {fewer}`");
-        let what = format!("{topic}[{number}] cannot leave node {node}");
-        advise(anyhow::Error::from(error).context(what), hint)
-    })?;
-    let mut plan = Plan::default();
-    for ((partition, now), to) in all.into_iter().zip(after) {
-        let is_here = now.replicas.brokers.contains(&node);
-        if is_here || now.moves_from.as_ref().is_some_and(|from| from.contains(&node)) {
-            plan.add(partition, now, to);
-        }
-    }
-    Ok(plan)
+    MovePlan::drain(&inventory, node)
 }

@@ -1,28 +1,19 @@
 //! Moves replicas between brokers: `klog cluster move`, `drain`, `rebalance` and `remove`.
 
 mod cancel;
-mod copied;
 mod dirs;
 mod drain;
-mod execute;
-mod inventory;
-mod plan;
 mod rebalance;
 mod remove;
-mod resize;
-mod throttle;
 mod topic;
 
-use klog_client::Admin;
-
 pub use self::drain::{Args as DrainArgs, run as drain};
-use self::execute::Execution;
-use self::plan::Plan;
 pub use self::rebalance::{Args as RebalanceArgs, run as rebalance};
 pub use self::remove::{Args as RemoveArgs, run as remove};
-pub use self::resize::resize;
 pub use self::topic::{Args as MoveArgs, run as move_topic};
 use crate::admin_args::{Change, Common};
+use crate::logging::{LogArgs, wants_progress};
+use crate::moves::MoveCommand;
 use crate::values;
 
 /// Options of all these commands.
@@ -40,9 +31,16 @@ struct MoveOptions {
 }
 
 impl MoveOptions {
-    /// The options that a repeated command needs.
-    fn again(&self) -> String {
-        self.throttle.map_or(String::new(), |rate| format!(" --throttle {rate}"))
+    /// `words` are the command line without these options.
+    fn command(&self, words: &str, log: &LogArgs) -> MoveCommand {
+        let throttle = self.throttle.map_or(String::new(), |rate| format!(" --throttle {rate}"));
+        MoveCommand {
+            dry_run: self.change.dry_run,
+            format: self.common.format,
+            throttle: self.throttle,
+            shows_progress: wants_progress(log),
+            again: format!("{words}{throttle}"),
+        }
     }
 }
 
@@ -51,20 +49,4 @@ fn rate(text: &str) -> Result<u64, String> {
         0 => Err("nothing would be copied".to_owned()),
         rate => Ok(rate),
     }
-}
-
-/// Shows a plan, carries it out, and waits until it is done. `again` is the command that continues after
-/// an interruption.
-async fn carry_out(
-    admin: &Admin,
-    plan: Plan,
-    options: &MoveOptions,
-    shows_progress: bool,
-    again: String,
-) -> anyhow::Result<()> {
-    plan.print(options.change.dry_run, options.common.format)?;
-    if options.change.dry_run {
-        return Ok(());
-    }
-    Execution { admin, plan, throttle: options.throttle, shows_progress, again }.run().await
 }

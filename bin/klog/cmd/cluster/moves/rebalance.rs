@@ -1,11 +1,12 @@
 //! `klog cluster rebalance`
 
-use super::inventory::Inventory;
-use super::plan::Plan;
-use super::{MoveOptions, carry_out};
+use klog_placement::{Inventory, MovePlan};
+
+use super::MoveOptions;
 use crate::admin_args::admin;
-use crate::cmd::cluster::placement::{self, Replicas};
-use crate::logging::{LogArgs, wants_progress};
+use crate::connect::explain;
+use crate::logging::LogArgs;
+use crate::moves::explain_move;
 use crate::output::note;
 
 /// Spread replicas, preferred leaders and bytes evenly over nodes and racks
@@ -24,22 +25,11 @@ pub struct Args {
 
 pub async fn run(Args { options }: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&options.common).await?;
-    let plan = plan(&Inventory::take(&admin).await?)?;
+    let inventory = Inventory::take(&admin).await.map_err(explain)?;
+    let plan = MovePlan::rebalance(&inventory).map_err(explain_move)?;
     if plan.moves.is_empty() {
         note("the cluster is even: nothing to move");
         return Ok(());
     }
-    let again = format!("klog cluster rebalance{}", options.again());
-    carry_out(&admin, plan, &options, wants_progress(log), again).await
-}
-
-fn plan(inventory: &Inventory) -> anyhow::Result<Plan> {
-    let all = Vec::from_iter(&inventory.partitions);
-    let topics = all.chunk_by(|(one, _), (other, _)| one.0 == other.0);
-    let topics: Vec<Vec<Replicas>> =
-        topics.map(|topic| topic.iter().map(|(_, it)| it.replicas.clone()).collect()).collect();
-    let placed = placement::rebalance(&topics, &inventory.open_brokers(None))?;
-    let mut plan = Plan::default();
-    all.into_iter().zip(placed).for_each(|((partition, now), to)| plan.add(partition, now, to));
-    Ok(plan)
+    options.command("klog cluster rebalance", log).carry_out(&admin, &plan).await
 }

@@ -1,18 +1,16 @@
 //! `klog cluster move`
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use klog_client::Admin;
+use klog_placement::{Inventory, MovePlan, plan_dir_moves};
+use klog_survey::lookup;
 
-use super::inventory::Inventory;
-use super::plan::Plan;
-use super::{MoveOptions, cancel, carry_out, dirs};
+use super::{MoveOptions, cancel, dirs};
 use crate::admin_args::admin;
-use crate::cluster::{self, Partition};
-use crate::cmd::cluster::placement::{self, Replicas};
-use crate::exit::{advise, usage};
+use crate::connect::explain;
+use crate::exit::usage;
 use crate::logging::{LogArgs, wants_progress};
+use crate::moves::explain_move;
 use crate::output::note;
 use crate::selection::{Selected, selected};
 
@@ -64,59 +62,28 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&args.options.common).await?;
     let Selected { topic, partitions } = &args.topic;
     // Refuses a topic or partition that does not exist.
-    let selected = cluster::partitions_of(&admin, topic, partitions).await?;
+    let selected = lookup::partitions_of(&admin, topic, partitions).await.map_err(explain)?;
     if let Some(dir) = &args.dir {
-        let (target, shows_progress) = ((args.node, &**dir), wants_progress(log));
-        return dirs::run(&admin, &selected, target, &args.options, shows_progress).await;
+        let plan = plan_dir_moves(&admin, &selected, args.node, dir).await.map_err(explain_move)?;
+        return dirs::carry_out(&admin, plan, &args.options, wants_progress(log)).await;
     }
     if args.cancel {
         let wanted = |it: &klog_client::Reassignment| {
             it.topic == **topic && selected.iter().any(|(_, number)| *number == it.partition)
         };
-        return cancel::cancel(&admin, &args.options, wanted).await;
+        return cancel::cancel(&admin, &args.options, &wanted).await;
     }
-    let plan = plan(&admin, &args, &selected).await?;
+    let inventory = Inventory::with(&admin, Some(topic)).await.map_err(explain)?;
+    let plan = match args.to.as_slice() {
+        [] => MovePlan::spread(&inventory, topic, &selected),
+        to => MovePlan::assign(&inventory, &selected, to),
+    };
+    let plan = plan.map_err(explain_move)?;
     if plan.moves.is_empty() {
         note(format!("{topic} is already there: nothing to move"));
         return Ok(());
     }
-    let again = again(&args);
-    carry_out(&admin, plan, &args.options, wants_progress(log), again).await
-}
-
-async fn plan(admin: &Admin, args: &Args, selected: &[Partition]) -> anyhow::Result<Plan> {
-    let inventory = Inventory::with(admin, Some(&args.topic.topic)).await?;
-    let mut plan = Plan::default();
-    if !args.to.is_empty() {
-        if let Some(unknown) = args.to.iter().find(|id| !inventory.has_broker(**id)) {
-            let error = anyhow::anyhow!("there is no broker with the id {unknown}");
-            return Err(advise(error, "`klog cluster` shows all nodes"));
-        }
-        for partition in selected {
-            if let Some(now) = inventory.partitions.get(partition) {
-                plan.add(partition, now, args.to.clone());
-            }
-        }
-        return Ok(plan);
-    }
-    let topic = &args.topic.topic;
-    let (own, other): (Vec<_>, Vec<_>) =
-        inventory.partitions.iter().partition(|((name, _), _)| name == topic);
-    let mut others: BTreeMap<i32, usize> = BTreeMap::new();
-    for broker in other.iter().flat_map(|(_, placed)| &placed.replicas.brokers) {
-        *others.entry(*broker).or_default() += 1;
-    }
-    let replicas: Vec<Replicas> = own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
-    let selected: BTreeSet<&Partition> = selected.iter().collect();
-    let is_selected = |at: usize| selected.contains(own[at].0);
-    let brokers = inventory.open_brokers(None);
-    let spread = placement::spread(&replicas, is_selected, &brokers, &others)?;
-    for ((partition, now), to) in own.into_iter().zip(spread) {
-        if selected.contains(partition) {
-            plan.add(partition, now, to);
-        }
-    }
-    Ok(plan)
+    args.options.command(&again(&args), log).carry_out(&admin, &plan).await
 }
 
 /// The same command once more.
@@ -125,7 +92,6 @@ fn again(args: &Args) -> String {
     let colon = if numbers.is_empty() { "" } else { ":" };
     let to: Vec<String> = args.to.iter().map(ToString::to_string).collect();
     let how = if args.spread { "--spread".to_owned() } else { format!("--to {}", to.join(",")) };
-    let throttle = args.options.again();
     let topic = &args.topic.topic;
-    format!("klog cluster move {topic}{colon}{} {how}{throttle}", numbers.join(","))
+    format!("klog cluster move {topic}{colon}{} {how}", numbers.join(","))
 }

@@ -1,0 +1,64 @@
+//! Prints the plan of `klog apply`.
+
+use std::fmt::Write as _;
+
+use clap::builder::styling::{AnsiColor, Style};
+use klog_apply::{Line, Step, Verb};
+use klog_base::printable;
+use serde::Serialize;
+
+use crate::output::{ListFormat, Row, Rows, Stdout, or_dash};
+
+#[derive(Serialize)]
+struct LineRow<'a> {
+    #[serde(flatten)]
+    line: &'a Line,
+    dry_run: bool,
+}
+
+impl Row for LineRow<'_> {
+    const HEADER: &'static [&'static str] =
+        &["change", "kind", "name", "key", "from", "to", "warning"];
+
+    fn cells(&self) -> Vec<String> {
+        let line = self.line;
+        let change = match line.change {
+            Verb::Create => "create",
+            Verb::Change => "change",
+            Verb::Delete => "delete",
+        };
+        let rest = [&line.name, &line.key, &line.from, &line.to, &line.warning].map(or_dash);
+        [change, line.kind].map(str::to_owned).into_iter().chain(rest).collect()
+    }
+}
+
+/// # Errors
+/// If stdout cannot be written.
+pub fn print(steps: &[Step], dry_run: bool, format: ListFormat) -> anyhow::Result<()> {
+    let mut lines = steps.iter().flat_map(|step| &step.lines);
+    if format != ListFormat::Table {
+        let mut rows = Rows::new(format);
+        lines.try_for_each(|line| rows.push(LineRow { line, dry_run }))?;
+        return rows.finish();
+    }
+    let is_coloured =
+        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let paint = |colour: AnsiColor| if is_coloured { colour.on_default() } else { Style::new() };
+    let mut text = String::new();
+    for line in lines {
+        let (sign, style) = match line.change {
+            Verb::Create => ('+', paint(AnsiColor::Green)),
+            Verb::Change => ('~', paint(AnsiColor::Yellow)),
+            Verb::Delete => ('-', paint(AnsiColor::Red)),
+        };
+        writeln!(text, "{style}{sign}{style:#} {}", printable(line.text().as_bytes()))?;
+        if let Some(warning) = &line.warning {
+            let style =
+                paint(if line.deletes_records { AnsiColor::Red } else { AnsiColor::Yellow });
+            writeln!(text, "  {style}! {}{style:#}", printable(warning.as_bytes()))?;
+        }
+    }
+    let mut out = Stdout::new();
+    out.buffer().extend_from_slice(text.as_bytes());
+    out.flush()
+}

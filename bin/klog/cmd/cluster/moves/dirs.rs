@@ -1,0 +1,70 @@
+//! `klog cluster move --dir`
+
+use klog_client::Admin;
+use klog_placement::{DirMove, DirMoves};
+use serde::Serialize;
+
+use super::MoveOptions;
+use crate::connect::explain;
+use crate::moves::report_failures;
+use crate::output::{Progress, Row, Rows, count, note, size};
+
+#[derive(Serialize)]
+struct DirMoveRow {
+    topic: String,
+    partition: i32,
+    node: i32,
+    from: String,
+    to: String,
+    copy_bytes: u64,
+    dry_run: bool,
+}
+
+impl Row for DirMoveRow {
+    const HEADER: &'static [&'static str] = &["topic", "partition", "node", "from", "to", "copy"];
+    const NUMBERS: &'static [&'static str] = &["partition", "node", "copy"];
+    const TEXT: &'static [&'static str] = &["from", "to"];
+
+    fn cells(&self) -> Vec<String> {
+        let mut cells = self.plain();
+        cells[5] = size(self.copy_bytes);
+        cells
+    }
+
+    fn plain(&self) -> Vec<String> {
+        let (partition, node) = (self.partition.to_string(), self.node.to_string());
+        let (from, to, bytes) = (self.from.clone(), self.to.clone(), self.copy_bytes.to_string());
+        vec![self.topic.clone(), partition, node, from, to, bytes]
+    }
+}
+
+/// Shows a plan, carries it out, and waits until it is done.
+pub async fn carry_out(
+    admin: &Admin,
+    plan: Vec<DirMove>,
+    options: &MoveOptions,
+    shows_progress: bool,
+) -> anyhow::Result<()> {
+    let mut rows = Rows::new(options.common.format);
+    for DirMove { partition: (topic, partition), node, from, to, copy_bytes } in plan.clone() {
+        let (topic, dry_run) = (topic.to_string(), options.change.dry_run);
+        rows.push(DirMoveRow { topic, partition, node, from, to, copy_bytes, dry_run })?;
+    }
+    rows.finish()?;
+    if plan.is_empty() || options.change.dry_run {
+        match plan.len() {
+            0 => note("no replica is in another directory of such a node: nothing to move"),
+            moves => note(format!("would move {}", count(moves, "replica"))),
+        }
+        return Ok(());
+    }
+    let mut moves = DirMoves::start(admin, plan).await;
+    let progress = Progress::bytes(shows_progress, Some(moves.copy_bytes()));
+    let on_ended = |one: &DirMove, moved: usize| {
+        progress.advance_to(one.copy_bytes, || format!("{} moved", count(moved, "replica")));
+    };
+    moves.wait(admin, &on_ended).await.map_err(explain)?;
+    progress.finish();
+    note(format!("{} moved", count(moves.moved, "replica")));
+    report_failures(moves.failures)
+}

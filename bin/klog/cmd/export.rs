@@ -1,0 +1,65 @@
+//! `klog export`: prints the file that `klog apply` reads.
+
+use klog_apply::{Export, TopicScope};
+use klog_client::Admin;
+
+use crate::admin_args;
+use crate::client_args::ClientArgs;
+use crate::connect::explain;
+use crate::logging::{LogArgs, wants_progress};
+use crate::output::{Stdout, note};
+use crate::survey::with_spinner;
+use crate::values;
+
+/// Print topics, ACLs, quotas and the cluster's configs as a file for `klog apply`
+///
+/// The output is sorted and has no secrets, so it suits version control. It has the configs that
+/// are set, not the defaults. klog names on stderr what a missing right hides.
+#[derive(clap::Args, Debug)]
+#[command(after_long_help = "Examples:
+  klog export > cluster.yaml
+  klog export --topics 'orders.*'
+  klog export --profile staging | klog apply --profile production --dry-run")]
+pub struct Args {
+    /// Only topics whose whole name matches this regular expression
+    ///
+    /// The file remembers the pattern: `klog apply --prune` deletes no topic outside of it.
+    #[arg(long, value_name = "PATTERN", value_parser = pattern)]
+    topics: Option<TopicScope>,
+    /// How to print the result
+    #[arg(long, value_enum, default_value = "yaml", display_order = 700)]
+    format: Format,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+#[derive(clap::ValueEnum, Debug, Clone, Copy)]
+enum Format {
+    /// For people and version control
+    Yaml,
+    /// The same as one JSON object
+    Json,
+}
+
+fn pattern(text: &str) -> Result<TopicScope, String> {
+    Ok(TopicScope { text: text.to_owned(), regex: values::whole_name(text)? })
+}
+
+pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    admin_args::run(log, export(args, wants_progress(log)))
+}
+
+async fn export(args: Args, shows_progress: bool) -> anyhow::Result<()> {
+    let admin = Admin::new(&admin_args::client(&args.client).await?);
+    let reading = Export::read(&admin, args.topics.as_ref());
+    let export =
+        with_spinner(shows_progress, "reading the cluster", reading).await.map_err(explain)?;
+    export.omissions.iter().for_each(|omission| note(format!("left out {omission}")));
+    let text = match args.format {
+        Format::Yaml => export.yaml(),
+        Format::Json => export.json(),
+    };
+    let mut out = Stdout::new();
+    out.buffer().extend_from_slice(text.as_bytes());
+    out.flush()
+}

@@ -1,0 +1,31 @@
+//! Makes the topics, ACLs, quotas and configs of a cluster match files, and writes such files.
+//!
+//! A [`Manifest`] is the content of the files. [`compare`] reads the cluster and returns the
+//! difference as a [`Plan`], [`validate`] lets the cluster check its steps, [`batches`] orders the
+//! work, and [`until_visible`] waits for the result. [`Export`] goes the other way.
+
+pub mod acl_syntax;
+mod error;
+mod export;
+mod manifest;
+mod plan;
+mod requests;
+mod risk;
+mod state;
+mod step;
+mod tree;
+mod yaml;
+
+pub use error::ApplyError;
+pub use export::{Export, Omission, TopicScope};
+pub use manifest::{Manifest, ValueParsers};
+pub use plan::Plan;
+pub use requests::{Requests, Work, batches, compare, until_visible, validate};
+pub use state::MissingRight;
+pub use step::{Line, Step, Verb};
+pub use yaml::{Place, Problem, UnmanagedConfig};
+
+/// In a quota, the name for each user, client or address without a quota of its own.
+const DEFAULT: &str = "<default>";
+/// In place of a topic's configs: klog leaves them as they are.
+const UNMANAGED: &str = "unmanaged";
