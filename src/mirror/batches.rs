@@ -5,16 +5,35 @@
 
 use std::collections::HashSet;
 
-use anyhow::Context as _;
 use bytes::Bytes;
 use klog_record::layout::{ATTRIBUTES_AT, CRC_AT};
 use klog_record::{
-    AnyBatch, Batch, BatchBuilder, BatchHeader, BatchOptions, BatchProducer, Codec, HEADER_LEN,
-    MAX_DECOMPRESSED_BYTES, Record, TimestampType, records, split_any,
+    AnyBatch, Batch, BatchBuilder, BatchError, BatchHeader, BatchOptions, BatchProducer,
+    BuildError, Codec, HEADER_LEN, MAX_DECOMPRESSED_BYTES, ReadAnyError, Record, TimestampType,
+    records, split_any,
 };
 
 /// Smaller batches are merged: a request takes only one batch per partition.
 const SMALL_BYTES: usize = 4 << 10;
+
+/// The reason why a batch cannot be read or built again.
+#[derive(Debug, thiserror::Error)]
+pub enum BatchFault {
+    #[error("the batch at offset {offset} is damaged")]
+    Damaged { offset: i64, source: Box<BatchFault> },
+    #[error(transparent)]
+    Batch(#[from] BatchError),
+    #[error(transparent)]
+    Records(#[from] ReadAnyError),
+    #[error(transparent)]
+    Build(#[from] BuildError),
+}
+
+impl BatchFault {
+    fn at(self, offset: i64) -> BatchFault {
+        BatchFault::Damaged { offset, source: Box::new(self) }
+    }
+}
 
 /// The committed records from `position` on, and the offset behind everything that was read.
 /// `aborted` has the first offset and the producer id of each aborted transaction.
@@ -25,14 +44,14 @@ pub fn committed(
     bytes: Bytes,
     position: i64,
     mut aborted: Vec<(i64, i64)>,
-) -> anyhow::Result<(Vec<Batch>, i64)> {
+) -> Result<(Vec<Batch>, i64), BatchFault> {
     aborted.sort_unstable_by(|a, b| b.cmp(a));
     let mut aborting = HashSet::new();
     let (mut kept, mut next) = (Vec::new(), position);
     for batch in split_any(bytes) {
-        let damaged = move || format!("the batch at offset {next} is damaged");
-        let batch = batch.with_context(damaged)?;
-        batch.check_crc().with_context(damaged)?;
+        let damaged = move |error| BatchFault::Batch(error).at(next);
+        let batch = batch.map_err(damaged)?;
+        batch.check_crc().map_err(damaged)?;
         let last = batch.last_offset();
         while let Some((_, producer)) = aborted.pop_if(|(first, _)| *first <= last) {
             aborting.insert(producer);
@@ -46,7 +65,9 @@ pub fn committed(
             AnyBatch::V2(batch) if is_void(batch.header(), &aborting) => {}
             _ if last < next => {}
             AnyBatch::V2(batch) if batch.header().base_offset >= next => kept.push(batch),
-            partial_or_old => kept.extend(rebuilt(&partial_or_old, next).with_context(damaged)?),
+            partial_or_old => {
+                kept.extend(rebuilt(&partial_or_old, next).map_err(|fault| fault.at(next))?);
+            }
         }
         next = next.max(last.saturating_add(1));
     }
@@ -65,7 +86,7 @@ fn is_abort(marker: &Batch) -> bool {
 }
 
 /// The records from `position` on, in batches of format 2 with the same offsets.
-fn rebuilt(batch: &AnyBatch, position: i64) -> anyhow::Result<Vec<Batch>> {
+fn rebuilt(batch: &AnyBatch, position: i64) -> Result<Vec<Batch>, BatchFault> {
     let codec = match batch {
         AnyBatch::V2(batch) => batch.header().codec()?,
         AnyBatch::Legacy(batch) => batch.codec()?,
@@ -81,7 +102,7 @@ fn rebuilt(batch: &AnyBatch, position: i64) -> anyhow::Result<Vec<Batch>> {
     all.chunk_by(|a, b| a.offset.saturating_add(1) == b.offset).map(build).collect()
 }
 
-fn append(builder: &mut BatchBuilder, record: &Record) -> anyhow::Result<()> {
+fn append(builder: &mut BatchBuilder, record: &Record) -> Result<(), BatchFault> {
     let headers = record.headers.iter().map(|header| (&*header.key, header.value.as_deref()));
     builder.append(record.timestamp, record.key.as_deref(), record.value.as_deref(), headers)?;
     Ok(())
@@ -91,9 +112,9 @@ fn append(builder: &mut BatchBuilder, record: &Record) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the batch is damaged.
-pub fn decode(batch: &Batch) -> anyhow::Result<Vec<Record>> {
+pub fn decode(batch: &Batch) -> Result<Vec<Record>, BatchFault> {
     let all = records(batch, MAX_DECOMPRESSED_BYTES).and_then(Iterator::collect);
-    all.with_context(|| format!("the batch at offset {} is damaged", batch.header().base_offset))
+    all.map_err(|error| BatchFault::Records(error.into()).at(batch.header().base_offset))
 }
 
 /// Makes batches that a producer may send, of about `limit` bytes at most where it merges them.
@@ -105,14 +126,14 @@ pub fn repack(
     batches: Vec<Batch>,
     limit: usize,
     mut run: impl FnMut(i64, u32),
-) -> anyhow::Result<Vec<Batch>> {
+) -> Result<Vec<Batch>, BatchFault> {
     let mut out = Vec::new();
     let mut open: Option<(Codec, BatchBuilder)> = None;
     let close = |open: &mut Option<(Codec, BatchBuilder)>, out: &mut Vec<Batch>| {
         if let Some((_, builder)) = open.take() {
             out.push(Batch::new(builder.build()?)?);
         }
-        anyhow::Ok(())
+        Ok::<_, BatchFault>(())
     };
     let has_neighbours = batches.len() > 1;
     for batch in batches {

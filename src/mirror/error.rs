@@ -1,48 +1,191 @@
 //! Sorts failures into those that another attempt may overcome and those that stop the mirror.
 
-use anyhow::anyhow;
-use klog_base::{ErrorCode, TopicName, with_causes};
-use klog_client::{ClientError, ConnectionError};
+use klog_base::{ErrorCode, InvalidTopicName, TopicName, count, with_causes};
+use klog_client::{ClientError, TransactionError};
 
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::output::note;
+use crate::batches::BatchFault;
+use crate::cluster::{RefusedGroups, StateFault};
+use crate::folder::FolderError;
+use crate::job::Side;
+use crate::topic::{Partition, named};
 
-/// A failure after which the mirror opens both sides again.
+/// The reason why an attempt of the mirror has ended.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct Transient(pub String);
+pub enum MirrorError {
+    /// The only variant that the mirror retries. Callers get [`Self::RetryLimit`] in its place.
+    #[error(transparent)]
+    Transient(#[from] Transient),
+    /// The last failure within the time for retries.
+    #[error(transparent)]
+    RetryLimit(Transient),
+    #[error("{step}")]
+    Request { step: Step, source: Box<ClientError> },
+    #[error(transparent)]
+    Folder(#[from] FolderError),
+    #[error(transparent)]
+    Batch(#[from] BatchFault),
+    #[error("cannot read {} from the {side}", named(partition))]
+    Unreadable { partition: Partition, side: Side, source: BatchFault },
+    /// A broker has sent this name.
+    #[error(transparent)]
+    TopicName(InvalidTopicName),
+    #[error("a broker sent records of a topic that was not asked for")]
+    UnrequestedTopic,
+    #[error("{}: the response lacks {}", Step::Produce, named(partition))]
+    IncompleteResponse { partition: Partition },
 
-pub fn transient(text: String) -> anyhow::Error {
-    Transient(text).into()
+    #[error("no topic of the source matches {pattern}")]
+    NoMatch { pattern: String },
+    #[error("source and target are the same cluster")]
+    SameCluster,
+    #[error(
+        "{} ends at offset {end} on the source, but was copied up to {position}",
+        named(partition)
+    )]
+    SourceTruncated { partition: Partition, end: i64, position: i64 },
+    #[error(transparent)]
+    Loss(Loss),
+    /// The source has another topic of this name than the one that the target cluster has.
+    #[error("topic {topic} was deleted and created again on the source")]
+    SourceRecreated { topic: TopicName },
+
+    #[error("topic {topic} was deleted on the target")]
+    TargetDeleted { topic: TopicName },
+    #[error("{} on the target has records that this mirror did not write", named(partition))]
+    ForeignRecords { partition: Partition },
+    #[error("topic {topic} on the target would replace the timestamps")]
+    LogAppendTime { topic: TopicName },
+    #[error("{}", Step::CreateTopic(topic.clone()))]
+    CreationDenied { topic: TopicName, source: Box<ClientError> },
+    #[error("{}", Step::CreateTopic(topic.clone()))]
+    CreationRefused { topic: TopicName, source: Box<ClientError> },
+    #[error("{}", Step::Produce)]
+    BatchTooLarge { topic: TopicName, source: Box<ClientError> },
+    #[error("{} is not prepared on the target", named(partition))]
+    NotPrepared { partition: Partition },
+    #[error("copied all records, but not {}", count(.0.0.len(), "group"))]
+    GroupsNotMoved(#[source] RefusedGroups),
+
+    /// The mirror's name does not fit into the name of its state topic.
+    #[error(transparent)]
+    MirrorName(InvalidTopicName),
+    #[error("another mirror of the same name has taken over")]
+    Fenced(#[source] Box<TransactionError>),
+    #[error("{}", Step::StoreState)]
+    StateNotStored(#[source] Box<TransactionError>),
+    /// An ACL on the state topic or the transactional id is missing.
+    #[error("no permission for the state of mirror {mirror}")]
+    StateDenied { mirror: String, source: Box<MirrorError> },
+    #[error("offset {offset} of {} is not the state of a mirror", named(partition))]
+    InvalidState { partition: Partition, offset: i64, source: StateFault },
+    #[error("topic {topic} lacks a part of the state of {}", named(partition))]
+    IncompleteState { topic: TopicName, partition: Partition },
+    /// The target's partition ends outside of the offset map.
+    #[error("the state of the mirror does not cover {}", named(partition))]
+    EndNotMapped { partition: Partition },
 }
 
-/// Turns the error of a request into a failure. `what` is like `cannot list the topics`.
-pub fn failed(what: impl Into<String>) -> impl FnOnce(ClientError) -> anyhow::Error {
-    move |error| match error.retriable() {
-        true => transient(format!("{}: {}", what.into(), with_causes(&error))),
-        false => explain(error).context(what.into()),
+/// A failure after which the mirror opens both sides again. Its text includes the causes.
+#[derive(Debug, thiserror::Error)]
+pub enum Transient {
+    #[error("{step}: {}", with_causes(cause))]
+    Request { step: Step, cause: Box<ClientError> },
+    #[error("{}: {}", Step::StoreState, with_causes(cause))]
+    StateNotStored { cause: Box<TransactionError> },
+    #[error("{} has no leader on the {side}", named(partition))]
+    NoLeader { partition: Partition, side: Side },
+    #[error("{} has no offsets on the {side}", named(partition))]
+    NoOffsets { partition: Partition, side: Side },
+    #[error("the target does not know topic {topic} yet")]
+    UnknownStateTopic { topic: TopicName },
+    #[error("a broker of the target does not know topic {topic} yet")]
+    StaleMetadata { topic: TopicName },
+    #[error("the target lacks {}", named(partition))]
+    MissingPartition { partition: Partition },
+    #[error("{} still has an open transaction", named(partition))]
+    OpenTransaction { partition: Partition },
+    #[error("{} has changed on the target", named(partition))]
+    EndChanged { partition: Partition },
+    #[error("{} is still being replicated on the target", named(partition))]
+    Replicating { partition: Partition },
+}
+
+/// The purpose of a request. It displays as the request's failure.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Step {
+    #[error("cannot list the topics of the {0}")]
+    ListTopics(Side),
+    #[error("cannot describe the topics of the {0}")]
+    DescribeTopics(Side),
+    #[error("cannot read the configs of the {0}")]
+    ReadConfigs(Side),
+    #[error("cannot list the offsets of the {0}")]
+    ListOffsets(Side),
+    #[error("cannot read the groups of the {0}")]
+    ReadGroups(Side),
+    #[error("cannot read from the {0}")]
+    Fetch(Side),
+    #[error("cannot describe the target")]
+    DescribeTarget,
+    #[error("cannot create topics on the target")]
+    CreateTopics,
+    #[error("cannot create topic {0} on the target")]
+    CreateTopic(TopicName),
+    #[error("cannot add partitions on the target")]
+    AddPartitions,
+    #[error("cannot add partitions to topic {0} on the target")]
+    AddPartitionsTo(TopicName),
+    #[error("cannot get a producer id from the target")]
+    InitProducerId,
+    #[error("cannot describe the producers of the target")]
+    DescribeProducers,
+    #[error("cannot write to the target")]
+    Produce,
+    #[error("cannot store the state of the mirror on the target")]
+    StoreState,
+    #[error("cannot commit offsets on the target")]
+    CommitOffsets,
+}
+
+/// Records that retention has removed before the mirror read them.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the source has deleted offsets {first} to {last} of {} before they were copied",
+    named(partition)
+)]
+pub struct Loss {
+    pub partition: Partition,
+    pub first: i64,
+    pub last: i64,
+}
+
+impl Step {
+    /// A failure that is transient if the client calls `error` retriable.
+    pub(crate) fn failed(&self, error: ClientError) -> MirrorError {
+        match error.retriable() {
+            true => self.retried(error),
+            false => MirrorError::Request { step: self.clone(), source: Box::new(error) },
+        }
+    }
+
+    /// A transient failure, whatever the client calls `error`.
+    pub(crate) fn retried(&self, error: ClientError) -> MirrorError {
+        Transient::Request { step: self.clone(), cause: Box::new(error) }.into()
     }
 }
 
-/// Whether a connection has failed because a broker is down, and not because of its protocol, the
-/// login or an unknown name.
-pub fn is_outage(error: &anyhow::Error) -> bool {
-    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<ConnectionError>());
-    causes.any(|cause| {
-        !matches!(cause, ConnectionError::Foreign { .. } | ConnectionError::Resolve { .. })
-            && cause.retriable()
-            && cause.security().is_none()
-    })
+/// [`Step::failed`] for `map_err`.
+pub(crate) fn failed(step: Step) -> impl Fn(ClientError) -> MirrorError {
+    move |error| step.failed(error)
 }
 
 /// The error code of a response as an error of the client.
-pub fn refused(what: String, code: ErrorCode, message: Option<&str>) -> ClientError {
+pub(crate) fn refused(what: String, code: ErrorCode, message: Option<&str>) -> ClientError {
     ClientError::Refused { what, code, message: message.map(str::to_owned) }
 }
 
 /// Whether an ACL is missing.
-pub fn is_denied(error: &ClientError) -> bool {
+pub(crate) fn is_denied(error: &ClientError) -> bool {
     use ErrorCode::*;
     matches!(
         error.code(),
@@ -50,17 +193,17 @@ pub fn is_denied(error: &ClientError) -> bool {
     )
 }
 
-/// The source has another topic of this name than the one that was copied.
-pub fn source_recreated(topic: &TopicName, remedy: String) -> anyhow::Error {
-    let error = anyhow!("topic {topic} was deleted and created again on the source");
-    advise(error, format!("the target has the records of the earlier topic; {remedy}"))
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// Says each thing once, also in a mirror that runs for weeks.
-pub fn note_once(text: String) {
-    use std::collections::BTreeSet;
-    static SAID: parking_lot::Mutex<BTreeSet<String>> = parking_lot::Mutex::new(BTreeSet::new());
-    if SAID.lock().insert(text.clone()) {
-        note(text);
+    #[test]
+    fn request_is_transient_only_with_a_retriable_code() {
+        let failure = |code| Step::Produce.failed(refused("orders-0".to_owned(), code, None));
+        let moved = failure(ErrorCode::NotLeaderOrFollower);
+        assert!(matches!(moved, MirrorError::Transient(_)));
+        assert!(moved.to_string().starts_with("cannot write to the target: orders-0: "));
+        let denied = failure(ErrorCode::TopicAuthorizationFailed);
+        assert!(matches!(denied, MirrorError::Request { step: Step::Produce, .. }));
     }
 }

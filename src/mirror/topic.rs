@@ -6,7 +6,8 @@ use klog_base::{TopicId, TopicName};
 use klog_client::GroupOffsets;
 use klog_record::Batch;
 
-use crate::cluster::Partition;
+/// A topic-partition.
+pub type Partition = (TopicName, i32);
 
 /// The bytes of one read from the source. A few such rounds are in memory at a time.
 pub const ROUND_BYTES: usize = 4 << 20;

@@ -1,51 +1,36 @@
-//! `klog mirror --verify`: reads both sides and compares them record by record.
+//! Reads both sides of a mirror and compares them record by record.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use klog_base::TopicName;
 use klog_record::{Batch, Record};
 use serde::Serialize;
 
-use super::copy::{Retries, require_topics};
-use super::sides::{self, Access, Place, Source, Target};
-use super::topic::{Extent, Groups, Topic};
-use super::{Args, batches, cluster};
-use crate::cluster::Partition;
-use crate::exit::Hint as _;
-use crate::output::{Progress, Row, Rows, count, or_dash};
+use crate::batches;
+use crate::error::MirrorError;
+use crate::job::{MirrorJob, Side};
+use crate::retries::Retries;
+use crate::sides::{Access, Source, Target};
+use crate::topic::{Extent, Groups, Partition, Topic};
 
-#[derive(Default, Serialize)]
-struct Compared {
-    topic: String,
+/// Receives the topic and the bytes of each read.
+type OnRead<'a> = &'a (dyn Fn(&TopicName, u64) + Sync);
+
+/// The result of comparing one topic.
+#[derive(Debug, Default, Serialize)]
+pub struct Compared {
+    pub topic: String,
     /// Records that both sides have alike.
-    equal: u64,
+    pub equal: u64,
     /// Records that retention or compaction has removed from one side.
-    cleaned: u64,
+    pub cleaned: u64,
     /// Records of the source behind the end of the copy.
-    pending: u64,
+    pub pending: u64,
     /// Records and offsets of groups that differ, or that one side lacks without a reason.
-    different: u64,
+    pub different: u64,
     /// The first difference.
-    detail: Option<String>,
-}
-
-impl Row for Compared {
-    const HEADER: &'static [&'static str] =
-        &["topic", "equal", "cleaned", "pending", "different", "detail"];
-    const NUMBERS: &'static [&'static str] = &["equal", "cleaned", "pending", "different"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers = [self.equal, self.cleaned, self.pending, self.different];
-        let mut cells = vec![self.topic.clone()];
-        cells.extend(numbers.map(|number| number.to_string()));
-        cells.push(or_dash(&self.detail));
-        cells
-    }
-
-    fn is_bad(&self) -> bool {
-        self.pending > 0 || self.different > 0
-    }
+    pub detail: Option<String>,
 }
 
 impl Compared {
@@ -55,45 +40,31 @@ impl Compared {
     }
 }
 
-pub async fn run(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
-    let (from, to) = sides::connect(args).await?;
-    let (mut retries, progress) = (Retries::new(args), Progress::bytes(shows_progress, None));
-    let mut compared = Vec::new();
-    while let Err(error) = compare(args, (&from, &to), &progress, &mut compared).await {
+/// Compares each selected topic. A difference is a result, not an error.
+///
+/// # Errors
+/// A side cannot be read, or the target is no copy of the source.
+pub async fn verify(job: &MirrorJob, on_read: OnRead<'_>) -> Result<Vec<Compared>, MirrorError> {
+    let (mut retries, mut compared) = (Retries::new(job.retry_limit), Vec::new());
+    while let Err(error) = compare(job, on_read, &mut compared).await {
         retries.on_failure(error).await?;
     }
-    progress.finish();
-    let bad = compared.iter().filter(|row| row.is_bad()).count();
-    let hint = match compared.iter().any(|row| row.different > 0) {
-        true => "the column detail names the first difference of each topic",
-        false => "the same command without --verify copies the pending records",
-    };
-    let mut rows = Rows::new(args.format);
-    compared.into_iter().try_for_each(|row| rows.push(row))?;
-    rows.finish_or(|| "the source has no topics that you may see".to_owned())?;
-    match bad {
-        0 => Ok(()),
-        _ => Err(anyhow!("the sides differ in {}", count(bad, "topic"))).hint(hint),
-    }
+    Ok(compared)
 }
 
 /// Compares the topics that `compared` lacks.
 async fn compare(
-    args: &Args,
-    (from, to): (&Place, &Place),
-    progress: &Progress,
+    job: &MirrorJob,
+    on_read: OnRead<'_>,
     compared: &mut Vec<Compared>,
-) -> anyhow::Result<()> {
-    let mut source = Source::open(from)?;
-    let mut state = Target::open(to, args, &source, Access::Inspect).await?;
-    let (topics, groups) = source.survey(&args.patterns, args.groups).await?;
-    require_topics(args, &topics)?;
-    let positions = state.prepare(&topics).await?;
-    let mut target = match to {
-        Place::Cluster(client) => Source::Cluster(cluster::Reader::new(client, "target")),
-        Place::Folder(_) => Source::open(to)?,
-    };
-    let (copies, copied_groups) = target.survey(&args.patterns, args.groups).await?;
+) -> Result<(), MirrorError> {
+    let mut source = Source::open(&job.from, Side::Source)?;
+    let mut state = Target::open(job, &source, Access::Inspect).await?;
+    let (topics, groups) = source.survey(job).await?;
+    job.require_topics(&topics)?;
+    let positions = state.prepare(&topics, &*job.on_note).await?;
+    let mut target = Source::open(&job.to, Side::Target)?;
+    let (copies, copied_groups) = target.survey(job).await?;
     let groups = state.translate_groups(groups);
     for topic in &topics {
         if compared.iter().any(|row| row.topic == *topic.name) {
@@ -109,8 +80,8 @@ async fn compare(
             };
             let position = positions.get(&partition).copied().unwrap_or(extent.start);
             let mut pair = Pair {
-                original: Records::new(&mut source, topic, &partition, extent, progress),
-                copy: Records::new(&mut target, copy, &partition, copied, progress),
+                original: Records::new(&mut source, topic, &partition, extent, on_read),
+                copy: Records::new(&mut target, copy, &partition, copied, on_read),
                 state: &state,
             };
             pair.compare(position, &mut row).await?;
@@ -127,8 +98,8 @@ fn compare_groups(topic: &Topic, wanted: &Groups, found: &Groups, row: &mut Comp
         for (partition, committed) in offsets.iter().filter(|((of, _), _)| *of == topic.name) {
             let found = found.get(group).and_then(|it| it.get(partition)).map(|it| it.offset);
             if found.is_none_or(|found| found < committed.offset) {
-                let (number, found) = (partition.1, or_dash(&found));
-                let wanted = committed.offset;
+                let found = found.map_or("-".to_owned(), |found| found.to_string());
+                let (number, wanted) = (partition.1, committed.offset);
                 row.differs(|| {
                     format!("group {group} is at {found} in partition {number}, not at {wanted}")
                 });
@@ -146,7 +117,7 @@ struct Pair<'a> {
 
 impl Pair<'_> {
     /// `position` is the source's offset behind the copied records.
-    async fn compare(&mut self, position: i64, row: &mut Compared) -> anyhow::Result<()> {
+    async fn compare(&mut self, position: i64, row: &mut Compared) -> Result<(), MirrorError> {
         let partition = self.original.partition;
         let number = partition.1;
         let translate = |offset| self.state.translate(partition, offset).unwrap_or(0);
@@ -204,7 +175,7 @@ struct Records<'a> {
     position: i64,
     batches: VecDeque<Batch>,
     records: std::vec::IntoIter<Record>,
-    progress: &'a Progress,
+    on_read: OnRead<'a>,
 }
 
 impl<'a> Records<'a> {
@@ -213,13 +184,13 @@ impl<'a> Records<'a> {
         topic: &'a Topic,
         partition: &'a Partition,
         extent: Extent,
-        progress: &'a Progress,
+        on_read: OnRead<'a>,
     ) -> Records<'a> {
         let (position, batches, records) = (extent.start, VecDeque::new(), Default::default());
-        Records { side, topic, partition, extent, position, batches, records, progress }
+        Records { side, topic, partition, extent, position, batches, records, on_read }
     }
 
-    async fn next(&mut self) -> anyhow::Result<Option<Record>> {
+    async fn next(&mut self) -> Result<Option<Record>, MirrorError> {
         loop {
             if let Some(record) = self.records.next() {
                 return Ok(Some(record).filter(|record| record.offset < self.extent.end));
@@ -233,7 +204,7 @@ impl<'a> Records<'a> {
             }
             let from = [(self.partition.clone(), self.position)].into();
             for piece in self.side.read(&from, Duration::from_millis(200)).await? {
-                self.progress.advance_to(piece.bytes(), || self.topic.name.to_string());
+                (self.on_read)(&self.topic.name, piece.bytes());
                 self.position = piece.next;
                 self.batches.extend(piece.batches);
             }

@@ -1,37 +1,61 @@
 //! Commits translated offsets on the target cluster.
 
+use std::fmt;
+
 use klog_base::ErrorCode;
 use klog_client::{Admin, ClientError, GroupOffsets};
 
-use super::super::failure::{failed, is_denied, note_once};
-use super::super::topic::Groups;
+use crate::error::{MirrorError, Step, is_denied};
+use crate::job::{MirrorNote, OnNote};
+use crate::topic::Groups;
 
-const WHAT: &str = "cannot commit offsets on the target";
+/// The reason why the target does not accept the offsets of a group.
+#[derive(Debug, thiserror::Error)]
+pub enum GroupRefusal {
+    #[error("no right to read as this group")]
+    Denied,
+    #[error("it has members")]
+    HasMembers,
+    #[error(transparent)]
+    Refused(ClientError),
+}
+
+/// The groups that the mirror could not move, by name.
+#[derive(Debug, Default, thiserror::Error)]
+pub struct RefusedGroups(pub Vec<(String, GroupRefusal)>);
+
+impl fmt::Display for RefusedGroups {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let causes = self.0.iter().map(|(group, cause)| format!("group {group}: {cause}"));
+        f.write_str(&causes.collect::<Vec<_>>().join("; "))
+    }
+}
 
 /// Moves groups forward. A group that is further on the target stays there: its consumers have
 /// moved, and would read records twice. Returns the groups that cannot be moved, with the causes.
 pub async fn commit_groups(
     admin: &Admin,
     groups: &Groups,
-) -> anyhow::Result<Vec<(String, String)>> {
+    on_note: &OnNote,
+) -> Result<RefusedGroups, MirrorError> {
     let names: Vec<String> = groups.keys().cloned().collect();
     let mut refused = Vec::new();
     for (group, current) in admin.list_group_offsets(&names, false).await {
         let Some(wanted) = groups.get(&group) else { continue };
         let committed = match current {
-            Ok(current) => commit(admin, &group, wanted, &current).await,
+            Ok(current) => commit(admin, &group, wanted, &current, on_note).await,
             Err(error) => Err(error),
         };
         let cause = match committed {
             Ok(()) => continue,
-            Err(error) if is_denied(&error) => "no right to read as this group".to_owned(),
-            Err(error) if has_members(&error) => "it has members".to_owned(),
-            Err(error) if error.retriable() => return Err(failed(WHAT)(error)),
-            Err(error) => error.to_string(),
+            Err(error) if is_denied(&error) => GroupRefusal::Denied,
+            Err(error) if has_members(&error) => GroupRefusal::HasMembers,
+            Err(error) if error.retriable() => return Err(Step::CommitOffsets.retried(error)),
+            Err(error) => GroupRefusal::Refused(error),
         };
         refused.push((group, cause));
     }
-    Ok(refused)
+    Ok(RefusedGroups(refused))
 }
 
 fn has_members(error: &ClientError) -> bool {
@@ -44,15 +68,16 @@ async fn commit(
     group: &str,
     wanted: &GroupOffsets,
     current: &GroupOffsets,
+    on_note: &OnNote,
 ) -> Result<(), ClientError> {
     let mut changes = GroupOffsets::new();
     for (partition, committed) in wanted {
         match current.get(partition).map(|current| current.offset) {
             Some(offset) if offset == committed.offset => {}
-            Some(offset) if offset > committed.offset => note_once(format!(
-                "group {group} is further in topic {} on the target, and stays there",
-                partition.0
-            )),
+            Some(offset) if offset > committed.offset => on_note(MirrorNote::GroupAhead {
+                group: group.to_owned(),
+                topic: partition.0.clone(),
+            }),
             _ => drop(changes.insert(partition.clone(), committed.clone())),
         }
     }

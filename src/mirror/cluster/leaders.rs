@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::Context as _;
 use bytes::Bytes;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, Client, ClientError, Isolation, OffsetSpec, TopicDescription};
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
 
-use super::super::failure::{failed, refused, transient};
-use super::super::topic::{Extent, ROUND_BYTES, named};
-use crate::cluster::Partition;
+use crate::error::{MirrorError, Step, Transient, refused};
+use crate::job::Side;
+use crate::topic::{Extent, Partition, ROUND_BYTES, named};
 
 /// The last version of Fetch and of Produce that names topics, for brokers without topic ids.
 pub const LAST_WITH_NAMES: i16 = 12;
@@ -27,48 +26,49 @@ pub struct Fetched {
 pub struct Leaders {
     pub client: Client,
     pub admin: Admin,
-    /// `source` or `target`, for messages.
-    pub role: &'static str,
+    pub side: Side,
     pub topics: BTreeMap<TopicName, TopicDescription>,
 }
 
 impl Leaders {
-    pub fn new(client: &Client, role: &'static str) -> Leaders {
-        Leaders { client: client.clone(), admin: Admin::new(client), role, topics: BTreeMap::new() }
+    pub fn new(client: &Client, side: Side) -> Leaders {
+        Leaders { client: client.clone(), admin: Admin::new(client), side, topics: BTreeMap::new() }
     }
 
     /// Describes topics; those that do not exist are left out.
     pub async fn describe(
         &self,
         names: &[TopicName],
-    ) -> anyhow::Result<BTreeMap<TopicName, TopicDescription>> {
+    ) -> Result<BTreeMap<TopicName, TopicDescription>, MirrorError> {
         let mut found = BTreeMap::new();
         if names.is_empty() {
             return Ok(found);
         }
-        let what = || format!("cannot describe the topics of the {}", self.role);
-        for (name, topic) in self.admin.describe_topics(names).await.map_err(failed(what()))? {
+        let step = Step::DescribeTopics(self.side);
+        for (name, topic) in
+            self.admin.describe_topics(names).await.map_err(|error| step.failed(error))?
+        {
             if !matches!(topic, Err(ClientError::UnknownTopic { .. })) {
-                found.insert(name, topic.map_err(failed(what()))?);
+                found.insert(name, topic.map_err(|error| step.failed(error))?);
             }
         }
         Ok(found)
     }
 
-    pub async fn refresh(&mut self, names: &[TopicName]) -> anyhow::Result<()> {
+    pub async fn refresh(&mut self, names: &[TopicName]) -> Result<(), MirrorError> {
         self.topics = self.describe(names).await?;
         Ok(())
     }
 
     /// The leader, its epoch and the topic's id.
-    pub fn of(&self, partition: &Partition) -> anyhow::Result<(i32, i32, TopicId)> {
+    pub fn of(&self, partition: &Partition) -> Result<(i32, i32, TopicId), MirrorError> {
         let found = self.topics.get(&partition.0).and_then(|topic| {
             let at = topic.partitions.binary_search_by_key(&partition.1, |it| it.partition).ok()?;
             let described = &topic.partitions[at];
             Some((described.leader?, described.leader_epoch.unwrap_or(-1), topic.id))
         });
         found.ok_or_else(|| {
-            transient(format!("{} has no leader on the {}", named(partition), self.role))
+            Transient::NoLeader { partition: partition.clone(), side: self.side }.into()
         })
     }
 
@@ -79,7 +79,7 @@ impl Leaders {
     }
 
     /// The offsets of all partitions of the described topics.
-    pub async fn extents(&self) -> anyhow::Result<BTreeMap<Partition, Extent>> {
+    pub async fn extents(&self) -> Result<BTreeMap<Partition, Extent>, MirrorError> {
         // Ends only grow, so this order gives start ≤ end ≤ high watermark.
         let starts = self.offsets(OffsetSpec::Earliest, Isolation::ReadUncommitted).await?;
         let ends = self.offsets(OffsetSpec::Latest, Isolation::ReadCommitted).await?;
@@ -87,11 +87,7 @@ impl Leaders {
         let extent = |key: Partition| {
             let offsets = [&starts, &ends, &marks].map(|offsets| offsets.get(&key).copied());
             let [Some(start), Some(end), Some(high_watermark)] = offsets else {
-                return Err(transient(format!(
-                    "{} has no offsets on the {}",
-                    named(&key),
-                    self.role
-                )));
+                return Err(Transient::NoOffsets { partition: key, side: self.side }.into());
             };
             Ok((key, Extent { start, end, high_watermark }))
         };
@@ -108,17 +104,17 @@ impl Leaders {
         &self,
         spec: OffsetSpec,
         isolation: Isolation,
-    ) -> anyhow::Result<BTreeMap<Partition, i64>> {
+    ) -> Result<BTreeMap<Partition, i64>, MirrorError> {
         let wanted: Vec<_> = self.partitions().map(|(name, number)| (name, number, spec)).collect();
-        let what = || format!("cannot list the offsets of the {}", self.role);
+        let step = Step::ListOffsets(self.side);
         let mut offsets = BTreeMap::new();
         for (key, listed) in
-            self.admin.list_offsets(&wanted, isolation).await.map_err(failed(what()))?
+            self.admin.list_offsets(&wanted, isolation).await.map_err(|error| step.failed(error))?
         {
             let listed = listed.map_err(|error| match error {
                 // The client's own metadata is older than the description.
-                ClientError::UnknownPartition { .. } => transient(format!("{}: {error}", what())),
-                error => failed(what())(error),
+                ClientError::UnknownPartition { .. } => step.retried(error),
+                error => step.failed(error),
             })?;
             offsets.extend(listed.offset.map(|offset| (key, offset)));
         }
@@ -133,7 +129,7 @@ impl Leaders {
         each: usize,
         isolation: Isolation,
         wait: Duration,
-    ) -> anyhow::Result<Vec<Fetched>> {
+    ) -> Result<Vec<Fetched>, MirrorError> {
         let mut by_leader: BTreeMap<i32, Vec<FetchTopic>> = BTreeMap::new();
         for (key, offset) in from {
             let (leader, current_leader_epoch, topic_id) = self.of(key)?;
@@ -153,7 +149,7 @@ impl Leaders {
                 }
             }
         }
-        let what = || format!("cannot read from the {}", self.role);
+        let step = Step::Fetch(self.side);
         let max_bytes = i32::try_from(ROUND_BYTES / by_leader.len().max(1)).unwrap_or(i32::MAX);
         let mut pending = Vec::new();
         for (leader, topics) in by_leader {
@@ -166,21 +162,21 @@ impl Leaders {
                 topics,
                 ..FetchRequest::default()
             };
-            let connection = self.client.fetch_connection(leader).await.map_err(failed(what()))?;
+            let connection =
+                self.client.fetch_connection(leader).await.map_err(|error| step.failed(error))?;
             let newest = if has_ids { i16::MAX } else { LAST_WITH_NAMES };
             let sent = connection.version_up_to::<FetchRequest>(newest);
             let sent = sent.and_then(|version| connection.enqueue(&request, version));
-            pending.push(sent.map_err(|error| failed(what())(error.into()))?);
+            pending.push(sent.map_err(|error| step.failed(error.into()))?);
         }
         let mut fetched = Vec::new();
         for response in pending {
             let response = response.wait(self.client.config().request_timeout + wait).await;
-            let response = response.map_err(|error| failed(what())(error.into()))?;
+            let response = response.map_err(|error| step.failed(error.into()))?;
             self.check("the fetch".to_owned(), response.error_code)?;
             for topic in response.responses {
                 let name = self.name_of(&topic.topic, topic.topic_id);
-                let name =
-                    name.context("a broker sent records of a topic that was not asked for")?;
+                let name = name.ok_or(MirrorError::UnrequestedTopic)?;
                 for data in topic.partitions {
                     let partition = (name.clone(), data.partition_index);
                     if data.error_code != 0 {
@@ -196,15 +192,15 @@ impl Leaders {
         Ok(fetched)
     }
 
-    fn check(&self, subject: String, code: i16) -> anyhow::Result<()> {
-        let what = || format!("cannot read from the {}", self.role);
+    fn check(&self, subject: String, code: i16) -> Result<(), MirrorError> {
+        let step = Step::Fetch(self.side);
         match ErrorCode::from_wire(code).ok() {
             Ok(()) => Ok(()),
             // The next attempt compares the offsets, and names the cause.
             Err(code @ ErrorCode::OffsetOutOfRange) => {
-                Err(transient(format!("{}: {subject}: {code}", what())))
+                Err(step.retried(refused(subject, code, None)))
             }
-            Err(code) => Err(failed(what())(refused(subject, code, None))),
+            Err(code) => Err(step.failed(refused(subject, code, None))),
         }
     }
 }

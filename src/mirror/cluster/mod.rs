@@ -8,7 +8,7 @@ mod state;
 mod topics;
 mod writer;
 
-pub use groups::commit_groups;
+pub use groups::{GroupRefusal, RefusedGroups, commit_groups};
 pub use reader::Reader;
-pub use state::state_topic;
+pub use state::{StateFault, state_topic};
 pub use writer::Writer;

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Client, ConfigSource, Isolation};
 
-use super::super::batches::committed;
-use super::super::failure::{failed, is_denied, note_once};
-use super::super::topic::{Groups, Piece, Positions, Topic, bytes_per_partition, in_turn, named};
 use super::leaders::Leaders;
 use super::topics::configs_of;
+use crate::batches::committed;
+use crate::error::{MirrorError, Step, failed, is_denied};
+use crate::job::{MirrorNote, OnNote, Side};
+use crate::topic::{Groups, Piece, Positions, Topic, bytes_per_partition, in_turn};
 
 pub struct Reader {
     leaders: Leaders,
@@ -18,9 +18,8 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// `role` is `source` or `target`, for messages.
-    pub fn new(client: &Client, role: &'static str) -> Reader {
-        Reader { leaders: Leaders::new(client, role), round: 0 }
+    pub fn new(client: &Client, side: Side) -> Reader {
+        Reader { leaders: Leaders::new(client, side), round: 0 }
     }
 
     pub fn cluster_id(&self) -> String {
@@ -29,11 +28,12 @@ impl Reader {
 
     pub async fn topics(
         &mut self,
-        is_selected: impl Fn(&str) -> bool,
-    ) -> anyhow::Result<Vec<Topic>> {
-        let role = self.leaders.role;
+        is_selected: &(dyn Fn(&str) -> bool + Sync),
+        on_note: &OnNote,
+    ) -> Result<Vec<Topic>, MirrorError> {
+        let side = self.leaders.side;
         let listed = self.leaders.admin.list_topics().await;
-        let listed = listed.map_err(failed(format!("cannot list the topics of the {role}")))?;
+        let listed = listed.map_err(failed(Step::ListTopics(side)))?;
         let wanted = listed.into_iter().filter(|topic| !topic.internal && is_selected(&topic.name));
         let names: Vec<TopicName> = wanted.map(|topic| topic.name).collect();
         self.leaders.refresh(&names).await?;
@@ -42,7 +42,7 @@ impl Reader {
         for (name, described) in &self.leaders.topics {
             let configs = configs.get(name);
             if configs.is_none() {
-                note_once(format!("no right to read the configs of topic {name} on the {role}"));
+                on_note(MirrorNote::ConfigsDenied { topic: name.clone(), side });
             }
             let mut entries = configs.into_iter().flatten();
             let policy = entries.find(|it| it.name == "cleanup.policy");
@@ -70,10 +70,10 @@ impl Reader {
     }
 
     /// The committed offsets of all groups that the client may describe.
-    pub async fn groups(&self) -> anyhow::Result<Groups> {
-        let (admin, role) = (&self.leaders.admin, self.leaders.role);
-        let what = || format!("cannot read the groups of the {role}");
-        let listed = admin.list_groups(&[], &[]).await.map_err(failed(what()))?;
+    pub async fn groups(&self, on_note: &OnNote) -> Result<Groups, MirrorError> {
+        let (admin, side) = (&self.leaders.admin, self.leaders.side);
+        let failed = failed(Step::ReadGroups(side));
+        let listed = admin.list_groups(&[], &[]).await.map_err(&failed)?;
         // Share groups have no committed offsets.
         let listed = listed.into_iter().filter(|group| group.protocol_type != "share");
         let names: Vec<String> = listed.map(|group| group.group).collect();
@@ -81,27 +81,33 @@ impl Reader {
         for (group, offsets) in admin.list_group_offsets(&names, false).await {
             match offsets {
                 Err(error) if is_denied(&error) => {
-                    note_once(format!(
-                        "no right to read the offsets of group {group} on the {role}"
-                    ));
+                    on_note(MirrorNote::OffsetsDenied { group, side });
                 }
-                offsets => drop(groups.insert(group, offsets.map_err(failed(what()))?)),
+                offsets => drop(groups.insert(group, offsets.map_err(&failed)?)),
             }
         }
         Ok(groups)
     }
 
-    pub async fn read(&mut self, from: &Positions, wait: Duration) -> anyhow::Result<Vec<Piece>> {
+    pub async fn read(
+        &mut self,
+        from: &Positions,
+        wait: Duration,
+    ) -> Result<Vec<Piece>, MirrorError> {
         self.round += 1;
         let (order, each) = (in_turn(from, self.round), bytes_per_partition(from.len()));
         let mut pieces = Vec::new();
         for fetched in self.leaders.fetch(order, each, Isolation::ReadCommitted, wait).await? {
             let partition = fetched.partition;
             let Some(position) = from.get(&partition).copied() else { continue };
-            let what =
-                || format!("cannot read {} from the {}", named(&partition), self.leaders.role);
             let (batches, next) =
-                committed(fetched.bytes, position, fetched.aborted).with_context(what)?;
+                committed(fetched.bytes, position, fetched.aborted).map_err(|source| {
+                    MirrorError::Unreadable {
+                        partition: partition.clone(),
+                        side: self.leaders.side,
+                        source,
+                    }
+                })?;
             if next > position {
                 pieces.push(Piece { partition, batches, next });
             }

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use anyhow::anyhow;
 use klog_base::ErrorCode;
 use klog_client::ConnectionError;
 use klog_net::PendingResponse;
@@ -12,15 +11,11 @@ use klog_record::{Batch, BatchProducer, HEADER_LEN};
 use klog_wire::Records;
 use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
-use super::super::batches::header_of;
-use super::super::failure::{failed, refused, transient};
-use super::super::topic::named;
 use super::leaders::{LAST_WITH_NAMES, Leaders};
-use super::writer::foreign;
-use crate::cluster::Partition;
-use crate::exit::advise;
+use crate::batches::header_of;
+use crate::error::{MirrorError, Step, Transient, failed, refused};
+use crate::topic::{Partition, named};
 
-const WHAT: &str = "cannot write to the target";
 const REQUEST_BYTES: usize = 1 << 20;
 /// Requests to one broker that await their responses.
 const IN_FLIGHT: usize = 16;
@@ -55,7 +50,11 @@ struct Queue {
 }
 
 impl Sender {
-    pub async fn send(&mut self, leaders: &Leaders, outgoing: Vec<Outgoing>) -> anyhow::Result<()> {
+    pub async fn send(
+        &mut self,
+        leaders: &Leaders,
+        outgoing: Vec<Outgoing>,
+    ) -> Result<(), MirrorError> {
         self.known.clear();
         let mut queues = BTreeMap::new();
         for one in outgoing.into_iter().filter(|one| !one.batches.is_empty()) {
@@ -76,7 +75,7 @@ impl Sender {
     }
 
     /// Sends the next batch of each partition that may send one. Returns false if none may.
-    async fn enqueue(&self, leaders: &Leaders, queue: &mut Queue) -> anyhow::Result<bool> {
+    async fn enqueue(&self, leaders: &Leaders, queue: &mut Queue) -> Result<bool, MirrorError> {
         let mut topic_data: Vec<TopicProduceData> = Vec::new();
         let (mut offsets, mut size) = (BTreeMap::new(), 0);
         for one in &mut queue.outgoing {
@@ -120,7 +119,7 @@ impl Sender {
             ..Default::default()
         };
         let connection =
-            leaders.client.batch_connection(queue.leader).await.map_err(failed(WHAT))?;
+            leaders.client.batch_connection(queue.leader).await.map_err(failed(Step::Produce))?;
         let newest = if has_ids { i16::MAX } else { LAST_WITH_NAMES };
         let version = connection.version_up_to::<ProduceRequest>(newest).map_err(broken)?;
         queue
@@ -129,7 +128,7 @@ impl Sender {
         Ok(true)
     }
 
-    async fn receive(&mut self, leaders: &Leaders, queue: &mut Queue) -> anyhow::Result<()> {
+    async fn receive(&mut self, leaders: &Leaders, queue: &mut Queue) -> Result<(), MirrorError> {
         let Some((pending, mut offsets)) = queue.in_flight.pop_front() else { return Ok(()) };
         let response =
             pending.wait(leaders.client.config().request_timeout).await.map_err(broken)?;
@@ -142,38 +141,34 @@ impl Sender {
                     return Err(refusal(&key, code, answer.error_message.as_deref()));
                 }
                 if answer.base_offset != planned {
-                    return Err(foreign(&key));
+                    return Err(MirrorError::ForeignRecords { partition: key });
                 }
                 self.known.insert(key);
             }
         }
-        match offsets.first_key_value() {
-            Some((key, _)) => Err(anyhow!("{WHAT}: the response lacks {}", named(key))),
+        match offsets.pop_first() {
+            Some((partition, _)) => Err(MirrorError::IncompleteResponse { partition }),
             None => Ok(()),
         }
     }
 }
 
-fn broken(error: ConnectionError) -> anyhow::Error {
-    failed(WHAT)(error.into())
+fn broken(error: ConnectionError) -> MirrorError {
+    Step::Produce.failed(error.into())
 }
 
-fn refusal(partition: &Partition, code: ErrorCode, message: Option<&str>) -> anyhow::Error {
+fn refusal(partition: &Partition, code: ErrorCode, message: Option<&str>) -> MirrorError {
     let error = refused(named(partition), code, message);
-    let topic = &partition.0;
-    let hint = match code {
+    match code {
         // A batch of an earlier attempt has arrived first.
         ErrorCode::OutOfOrderSequenceNumber
         | ErrorCode::DuplicateSequenceNumber
-        | ErrorCode::UnknownProducerId => return transient(format!("{WHAT}: {error}")),
+        | ErrorCode::UnknownProducerId => Step::Produce.retried(error),
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
-            format!(
-                "`klog topics alter {topic} -c max.message.bytes=N` there allows larger batches"
-            )
+            MirrorError::BatchTooLarge { topic: partition.0.clone(), source: Box::new(error) }
         }
-        _ => return failed(WHAT)(error),
-    };
-    advise(anyhow::Error::from(error).context(WHAT), hint)
+        _ => Step::Produce.failed(error),
+    }
 }
 
 /// Fails while a leader has batches of an earlier attempt that its followers still lack: they
@@ -181,22 +176,19 @@ fn refusal(partition: &Partition, code: ErrorCode, message: Option<&str>) -> any
 pub async fn require_settled(
     leaders: &Leaders,
     ends: &[(Partition, i64, i64)],
-) -> anyhow::Result<()> {
+) -> Result<(), MirrorError> {
     if ends.is_empty() {
         return Ok(());
     }
-    let what = "cannot describe the producers of the target";
+    let failed = failed(Step::DescribeProducers);
     let keys: Vec<Partition> = ends.iter().map(|(key, ..)| key.clone()).collect();
-    let described = leaders.admin.describe_producers(&keys).await.map_err(failed(what))?;
+    let described = leaders.admin.describe_producers(&keys).await.map_err(&failed)?;
     let mut described: BTreeMap<_, _> = described.into_iter().collect();
     for (key, producer_id, end) in ends {
-        let producers = described.remove(key).transpose().map_err(failed(what))?;
+        let producers = described.remove(key).transpose().map_err(&failed)?;
         let own = producers.iter().flatten().find(|it| it.producer_id == *producer_id);
         if own.is_some_and(|own| own.last_sequence != sequence_at(end - 1)) {
-            return Err(transient(format!(
-                "{} is still being replicated on the target",
-                named(key)
-            )));
+            return Err(Transient::Replicating { partition: key.clone() }.into());
         }
     }
     Ok(())

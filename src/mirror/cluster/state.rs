@@ -5,10 +5,11 @@
 //! that starts fences an earlier one.
 
 use std::collections::BTreeMap;
+use std::num::ParseIntError;
+use std::str::Utf8Error;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
-use klog_base::{ErrorCode, InvalidTopicName, TopicName, with_causes};
+use klog_base::{ErrorCode, InvalidTopicName, TopicName};
 use klog_client::{
     Client, ErrorClass, Isolation, NewTopic, ProduceError, ProducerConfig, ProducerRecord,
     TransactionError, TransactionalProducer,
@@ -16,16 +17,14 @@ use klog_client::{
 use klog_record::Record;
 use serde::{Deserialize, Serialize};
 
-use super::super::batches::{committed, decode};
-use super::super::failure::transient;
-use super::super::offset_map::{Chunk, OffsetMap};
-use super::super::sides::Access;
-use super::super::topic::{ROUND_BYTES, named};
 use super::leaders::Leaders;
 use super::topics;
-use crate::cluster::Partition;
-use crate::connect::explain;
-use crate::exit::advise;
+use crate::batches::{committed, decode};
+use crate::error::{MirrorError, Transient};
+use crate::job::Side;
+use crate::offset_map::{Chunk, OffsetMap};
+use crate::sides::Access;
+use crate::topic::{Partition, ROUND_BYTES};
 
 /// Ties a topic of the target to one of the source.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -39,15 +38,33 @@ pub struct Link {
 /// A key of the state with its new value; `None` removes the key.
 pub type Entry = (String, Option<Vec<u8>>);
 
-pub fn link_entry(topic: &TopicName, link: &Link) -> anyhow::Result<Entry> {
-    Ok((topic.to_string(), Some(serde_json::to_vec(link)?)))
+pub fn link_entry(topic: &TopicName, link: &Link) -> Entry {
+    (topic.to_string(), Some(serde_json::to_vec(link).expect("texts and numbers fit JSON")))
 }
 
-pub fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> anyhow::Result<Entry> {
-    let value = chunk.map(|chunk| serde_json::to_vec(&chunk)).transpose()?;
-    Ok((format!("{}/{}/{number}", key.0, key.1), value))
+pub fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> Entry {
+    let value = chunk.map(|chunk| serde_json::to_vec(&chunk).expect("numbers fit JSON"));
+    (format!("{}/{}/{number}", key.0, key.1), value)
 }
 
+/// The reason why a record of the state topic is not valid.
+#[derive(Debug, thiserror::Error)]
+pub enum StateFault {
+    #[error("the record has no key")]
+    NoKey,
+    #[error("the record has an unknown key")]
+    UnknownKey,
+    #[error(transparent)]
+    NotText(#[from] Utf8Error),
+    #[error(transparent)]
+    TopicName(#[from] InvalidTopicName),
+    #[error(transparent)]
+    Number(#[from] ParseIntError),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+}
+
+/// The topic that holds the state of the mirror with this name.
 pub fn state_topic(mirror: &str) -> Result<TopicName, InvalidTopicName> {
     TopicName::new(&format!("__klog_mirror-{mirror}"))
 }
@@ -70,10 +87,9 @@ impl State {
         client: &Client,
         mirror: &str,
         access: Access,
-    ) -> anyhow::Result<(State, Stored)> {
-        let topic =
-            state_topic(mirror).map_err(|error| advise(error, "--name sets another name"))?;
-        let mut leaders = Leaders::new(client, "target");
+    ) -> Result<(State, Stored), MirrorError> {
+        let topic = state_topic(mirror).map_err(MirrorError::MirrorName)?;
+        let mut leaders = Leaders::new(client, Side::Target);
         let names = std::slice::from_ref(&topic);
         leaders.refresh(names).await.map_err(|error| with_rights(error, mirror))?;
         let mut producer = None;
@@ -93,7 +109,7 @@ impl State {
             producer = Some(started.map_err(|error| with_rights(failure(error), mirror))?);
             leaders.refresh(names).await?;
             if leaders.topics.is_empty() {
-                return Err(transient(format!("the target does not know topic {topic} yet")));
+                return Err(Transient::UnknownStateTopic { topic }.into());
             }
         }
         let stored = read(&leaders, access).await.map_err(|error| with_rights(error, mirror))?;
@@ -101,7 +117,7 @@ impl State {
     }
 
     /// Stores all entries or none.
-    pub async fn store(&self, entries: Vec<Entry>) -> anyhow::Result<()> {
+    pub async fn store(&self, entries: Vec<Entry>) -> Result<(), MirrorError> {
         let Some(producer) = self.producer.as_ref().filter(|_| !entries.is_empty()) else {
             return Ok(());
         };
@@ -123,7 +139,7 @@ impl State {
     }
 }
 
-async fn create(leaders: &Leaders, topic: &TopicName) -> anyhow::Result<()> {
+async fn create(leaders: &Leaders, topic: &TopicName) -> Result<(), MirrorError> {
     let (default, brokers) = topics::replication(leaders, topic).await?;
     // Small segments keep the part short that is not compacted yet, which each start reads.
     let configs = [("cleanup.policy", "compact"), ("segment.bytes", "8388608")];
@@ -136,8 +152,7 @@ async fn create(leaders: &Leaders, topic: &TopicName) -> anyhow::Result<()> {
     topics::create(leaders, &[new]).await
 }
 
-fn failure(error: TransactionError) -> anyhow::Error {
-    const WHAT: &str = "cannot store the state of the mirror on the target";
+fn failure(error: TransactionError) -> MirrorError {
     let is_denied = matches!(
         error.code(),
         Some(ErrorCode::TopicAuthorizationFailed | ErrorCode::TransactionalIdAuthorizationFailed)
@@ -147,36 +162,40 @@ fn failure(error: TransactionError) -> anyhow::Error {
     let is_fenced =
         matches!(error.code(), Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch));
     match error.class() {
-        _ if is_fenced => advise(
-            anyhow::Error::from(error).context("another mirror of the same name has taken over"),
-            "mirrors of different topics run side by side if each has its own --name",
-        ),
+        _ if is_fenced => MirrorError::Fenced(Box::new(error)),
         ErrorClass::Retriable | ErrorClass::Abortable if !is_denied => {
-            transient(format!("{WHAT}: {}", with_causes(&error)))
+            Transient::StateNotStored { cause: Box::new(error) }.into()
         }
-        _ => explain(error).context(WHAT),
+        _ => MirrorError::StateNotStored(Box::new(error)),
     }
 }
 
-/// Names all rights on the state at once, so that the operator need not find them one by one.
-fn with_rights(error: anyhow::Error, mirror: &str) -> anyhow::Error {
-    if !format!("{error:#}").contains("AUTHORIZATION_FAILED") {
-        return error;
+/// Marks a missing ACL, so that the caller can name all permissions on the state at once.
+fn with_rights(error: MirrorError, mirror: &str) -> MirrorError {
+    let code = match &error {
+        MirrorError::Request { source: cause, .. }
+        | MirrorError::Transient(Transient::Request { cause, .. }) => cause.code(),
+        MirrorError::StateNotStored(cause)
+        | MirrorError::Transient(Transient::StateNotStored { cause }) => cause.code(),
+        _ => None,
+    };
+    match code {
+        Some(
+            ErrorCode::TopicAuthorizationFailed
+            | ErrorCode::TransactionalIdAuthorizationFailed
+            | ErrorCode::ClusterAuthorizationFailed,
+        ) => MirrorError::StateDenied { mirror: mirror.to_owned(), source: Box::new(error) },
+        _ => error,
     }
-    let hint = format!(
-        "the mirror needs create, read and write on topic:__klog_mirror-{mirror}, and write on \
-         transactional-id:klog-mirror-{mirror}"
-    );
-    advise(error, hint)
 }
 
-async fn read(leaders: &Leaders, access: Access) -> anyhow::Result<Stored> {
+async fn read(leaders: &Leaders, access: Access) -> Result<Stored, MirrorError> {
     let Some((key, extent)) = leaders.extents().await?.pop_first() else {
         return Ok(Stored::default());
     };
     // The last transaction of the mirror before may be committed, but not visible yet.
     if access == Access::Write && extent.end < extent.high_watermark {
-        return Err(transient(format!("{} still has an open transaction", named(&key))));
+        return Err(Transient::OpenTransaction { partition: key }.into());
     }
     let (mut links, mut chunks) = (BTreeMap::new(), BTreeMap::new());
     let mut position = extent.start;
@@ -186,9 +205,9 @@ async fn read(leaders: &Leaders, access: Access) -> anyhow::Result<Stored> {
             let (batches, next) = committed(fetched.bytes, position, fetched.aborted)?;
             for batch in &batches {
                 for record in decode(batch)? {
-                    let at = record.offset;
-                    replay(record, &mut links, &mut chunks).with_context(|| {
-                        format!("offset {at} of {} is not the state of a mirror", named(&key))
+                    let offset = record.offset;
+                    replay(record, &mut links, &mut chunks).map_err(|source| {
+                        MirrorError::InvalidState { partition: key.clone(), offset, source }
                     })?;
                 }
             }
@@ -197,9 +216,9 @@ async fn read(leaders: &Leaders, access: Access) -> anyhow::Result<Stored> {
     }
     let mut maps = BTreeMap::new();
     for (partition, chunks) in chunks.into_iter().filter(|(_, chunks)| !chunks.is_empty()) {
-        let map = OffsetMap::from_chunks(chunks.into_values().collect()).ok_or_else(|| {
-            anyhow!("topic {} lacks a part of the state of {}", key.0, named(&partition))
-        })?;
+        let Some(map) = OffsetMap::from_chunks(chunks.into_values().collect()) else {
+            return Err(MirrorError::IncompleteState { topic: key.0, partition });
+        };
         maps.insert(partition, map);
     }
     Ok(Stored { links, maps })
@@ -209,8 +228,8 @@ fn replay(
     record: Record,
     links: &mut BTreeMap<TopicName, Link>,
     chunks: &mut BTreeMap<Partition, BTreeMap<u64, Chunk>>,
-) -> anyhow::Result<()> {
-    let key = record.key.context("the record has no key")?;
+) -> Result<(), StateFault> {
+    let key = record.key.ok_or(StateFault::NoKey)?;
     match (&str::from_utf8(&key)?.split('/').collect::<Vec<_>>()[..], record.value) {
         ([topic], Some(value)) => {
             links.insert(TopicName::new(topic)?, serde_json::from_slice(&value)?);
@@ -222,7 +241,7 @@ fn replay(
                 None => chunks.remove(&number.parse()?),
             };
         }
-        _ => return Err(anyhow!("the record has an unknown key")),
+        _ => return Err(StateFault::UnknownKey),
     }
     Ok(())
 }

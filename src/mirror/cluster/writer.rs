@@ -11,23 +11,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, Client, Isolation};
 use klog_record::BatchHeader;
 use klog_wire::init_producer_id::InitProducerIdRequest;
 
-use super::super::batches::repack;
-use super::super::failure::{failed, refused, source_recreated, transient};
-use super::super::offset_map::OffsetMap;
-use super::super::sides::Access;
-use super::super::topic::{Extent, Piece, Positions, Topic, named};
 use super::leaders::Leaders;
 use super::sender::{self, Outgoing, Sender, sequence_at};
 use super::state::{Entry, Link, State, Stored, chunk_entry, link_entry};
 use super::topics::{configs_of, create_missing, require_absent};
-use crate::cluster::Partition;
-use crate::exit::{Hint as _, advise};
+use crate::batches::repack;
+use crate::error::{MirrorError, Step, Transient, failed, refused};
+use crate::job::{OnNote, Side};
+use crate::offset_map::OffsetMap;
+use crate::sides::Access;
+use crate::topic::{Extent, Partition, Piece, Positions, Topic};
 
 /// The size of merged batches, unless the topic's limit is lower.
 const MERGED_BYTES: usize = 256 << 10;
@@ -47,10 +45,14 @@ pub struct Writer {
 }
 
 impl Writer {
-    pub async fn open(client: &Client, mirror: &str, access: Access) -> anyhow::Result<Writer> {
+    pub async fn open(
+        client: &Client,
+        mirror: &str,
+        access: Access,
+    ) -> Result<Writer, MirrorError> {
         let (state, Stored { links, maps }) = State::open(client, mirror, access).await?;
         Ok(Writer {
-            leaders: Leaders::new(client, "target"),
+            leaders: Leaders::new(client, Side::Target),
             access,
             state,
             links,
@@ -82,32 +84,34 @@ impl Writer {
         topics: &[Topic],
         known: &BTreeMap<TopicName, TopicId>,
         source_is_cluster: bool,
-    ) -> anyhow::Result<()> {
+    ) -> Result<(), MirrorError> {
         let found = self.leaders.describe(&names(topics)).await?;
         for Topic { name, id, .. } in topics {
             let target_id = found.get(name).map(|topic| topic.id);
             if source_is_cluster && !id.is_zero() && target_id == Some(*id) {
-                return Err(anyhow!("source and target are the same cluster"))
-                    .hint("`klog topics clone` makes a second topic with the same configs");
+                return Err(MirrorError::SameCluster);
             }
             if known.get(name).is_some_and(|known| target_id != Some(*known)) {
                 if target_id.is_none() {
                     require_absent(&self.leaders, name).await?;
                 }
-                return Err(anyhow!("topic {name} was deleted on the target"))
-                    .hint("the same command copies it again from the start");
+                return Err(MirrorError::TargetDeleted { topic: name.clone() });
             }
         }
         Ok(())
     }
 
-    pub async fn prepare(&mut self, topics: &[Topic]) -> anyhow::Result<Positions> {
+    pub async fn prepare(
+        &mut self,
+        topics: &[Topic],
+        on_note: &OnNote,
+    ) -> Result<Positions, MirrorError> {
         let names = names(topics);
         self.leaders.refresh(&names).await?;
         // A topic with other records must not even get more partitions.
         let mut extents = self.leaders.extents().await?;
         topics.iter().try_for_each(|topic| self.check_topic(topic, &extents))?;
-        if self.access == Access::Write && create_missing(&self.leaders, topics).await? {
+        if self.access == Access::Write && create_missing(&self.leaders, topics, on_note).await? {
             self.leaders.refresh(&names).await?;
             extents = self.leaders.extents().await?;
         }
@@ -121,7 +125,7 @@ impl Writer {
                     match self.access {
                         Access::Inspect => continue,
                         Access::Write => {
-                            return Err(transient(format!("the target lacks {}", named(&key))));
+                            return Err(Transient::MissingPartition { partition: key }.into());
                         }
                     }
                 };
@@ -136,13 +140,13 @@ impl Writer {
                     unchecked.push((key, extent));
                 } else if map.target_end() != end {
                     // The next attempt finds out who has written the last batch.
-                    return Err(transient(format!("{} has changed on the target", named(&key))));
+                    return Err(Transient::EndChanged { partition: key }.into());
                 }
             }
         }
         self.resume(unchecked).await?;
         let keys = || topics.iter().flat_map(Topic::extents).map(|(key, _)| key);
-        keys().try_for_each(|key| self.take_changes(&key, &mut entries))?;
+        keys().for_each(|key| self.take_changes(&key, &mut entries));
         self.state.store(entries).await?;
         let position = |key: Partition| Some((key.clone(), self.maps.get(&key)?.source_end()));
         Ok(keys().filter(|key| self.checked.contains(key)).filter_map(position).collect())
@@ -158,15 +162,11 @@ impl Writer {
         &self,
         topic: &Topic,
         extents: &BTreeMap<Partition, Extent>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<(), MirrorError> {
         let name = &topic.name;
         match self.link_of(name) {
             Some(link) if link.source_id == topic.id.to_string() => Ok(()),
-            Some(_) => {
-                let remedy =
-                    format!("after `klog topics delete {name}` there, the copy starts again");
-                Err(source_recreated(name, remedy))
-            }
+            Some(_) => Err(MirrorError::SourceRecreated { topic: name.clone() }),
             None => {
                 let mut own = extents.range((name.clone(), 0)..=(name.clone(), i32::MAX));
                 own.find(|(_, it)| it.start < it.high_watermark)
@@ -176,7 +176,7 @@ impl Writer {
     }
 
     /// Starts the copy of a topic that is new on the target.
-    async fn link(&mut self, topic: &Topic, entries: &mut Vec<Entry>) -> anyhow::Result<()> {
+    async fn link(&mut self, topic: &Topic, entries: &mut Vec<Entry>) -> Result<(), MirrorError> {
         let name = &topic.name;
         let Some(target_id) = self.leaders.topics.get(name).map(|it| it.id.to_string()) else {
             return Ok(());
@@ -188,7 +188,7 @@ impl Writer {
         for (key, map) in self.maps.extract_if(own, |_, _| true) {
             self.checked.remove(&key);
             for number in map.numbers() {
-                entries.push(chunk_entry(&key, number, None)?);
+                entries.push(chunk_entry(&key, number, None));
             }
         }
         let producer_id = match self.access {
@@ -196,12 +196,12 @@ impl Writer {
             Access::Inspect => -1,
         };
         let link = Link { source_id: topic.id.to_string(), target_id, producer_id };
-        entries.push(link_entry(name, &link)?);
+        entries.push(link_entry(name, &link));
         self.links.insert(name.clone(), link);
         Ok(())
     }
 
-    async fn new_producer_id(&self) -> anyhow::Result<i64> {
+    async fn new_producer_id(&self) -> Result<i64, MirrorError> {
         let client = &self.leaders.client;
         let request = InitProducerIdRequest {
             transactional_id: None,
@@ -215,17 +215,14 @@ impl Writer {
             code.map_err(|code| refused("InitProducerId".to_owned(), code, None))?;
             Ok(response.producer_id)
         };
-        asked.await.map_err(failed("cannot get a producer id from the target"))
+        asked.await.map_err(failed(Step::InitProducerId))
     }
 
-    async fn read_configs(&mut self) -> anyhow::Result<()> {
+    async fn read_configs(&mut self) -> Result<(), MirrorError> {
         for (name, entries) in configs_of(&self.leaders).await? {
             let value = |key: &str| entries.iter().find(|it| it.name == key)?.value.as_deref();
             if value("message.timestamp.type") == Some("LogAppendTime") {
-                return Err(anyhow!("topic {name} on the target would replace the timestamps"))
-                    .hint(format!(
-                        "`klog topics alter {name} -c message.timestamp.type=CreateTime` there"
-                    ));
+                return Err(MirrorError::LogAppendTime { topic: name });
             }
             // Half of the limit leaves room for records that grow when they are compressed.
             let limit = value("max.message.bytes").and_then(|it| it.parse::<usize>().ok());
@@ -236,7 +233,7 @@ impl Writer {
     }
 
     /// Cuts the maps at the ends of their partitions, if the mirror has written these ends.
-    async fn resume(&mut self, partitions: Vec<(Partition, Extent)>) -> anyhow::Result<()> {
+    async fn resume(&mut self, partitions: Vec<(Partition, Extent)>) -> Result<(), MirrorError> {
         let has_records = partitions.iter().filter(|(_, it)| it.start < it.high_watermark);
         let last = has_records.map(|(key, it)| (key.clone(), it.high_watermark - 1)).collect();
         let last_batches = self.headers_at(last).await?;
@@ -256,8 +253,7 @@ impl Writer {
             // Beside a mirror that runs, the state that was read may be old.
             if end < map.target_start() || (end > map.target_end() && self.access == Access::Write)
             {
-                let error = anyhow!("the state of the mirror does not cover {}", named(&key));
-                return Err(advise(error, start_again(&key.0, "the target has lost records")));
+                return Err(MirrorError::EndNotMapped { partition: key });
             }
             if end < map.target_end() {
                 unfinished.push((key.clone(), link.producer_id, end));
@@ -275,7 +271,7 @@ impl Writer {
     async fn headers_at(
         &self,
         mut left: Positions,
-    ) -> anyhow::Result<BTreeMap<Partition, BatchHeader>> {
+    ) -> Result<BTreeMap<Partition, BatchHeader>, MirrorError> {
         let mut headers = BTreeMap::new();
         while !left.is_empty() {
             let isolation = Isolation::ReadUncommitted;
@@ -300,30 +296,34 @@ impl Writer {
         Ok(headers)
     }
 
-    fn take_changes(&mut self, key: &Partition, entries: &mut Vec<Entry>) -> anyhow::Result<()> {
+    fn take_changes(&mut self, key: &Partition, entries: &mut Vec<Entry>) {
         for (number, chunk) in
             self.maps.get_mut(key).map(OffsetMap::take_changes).unwrap_or_default()
         {
-            entries.push(chunk_entry(key, number, chunk)?);
+            entries.push(chunk_entry(key, number, chunk));
         }
-        Ok(())
     }
 
     /// Stores the offsets of `pieces`, and meanwhile sends the pieces of the call before.
-    pub async fn write(&mut self, pieces: Vec<Piece>) -> anyhow::Result<()> {
+    pub async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
         let (mut entries, mut planned) = (Vec::new(), Vec::new());
         for Piece { partition, batches, next } in pieces {
             let (Some(map), Some(link)) =
                 (self.maps.get_mut(&partition), self.links.get(&partition.0))
             else {
-                return Err(anyhow!("{} is not prepared on the target", named(&partition)));
+                return Err(MirrorError::NotPrepared { partition });
             };
             let (offset, producer_id) = (map.target_end(), link.producer_id);
             let limit = self.merged_bytes.get(&partition.0).copied().unwrap_or(MERGED_BYTES);
-            let batches = repack(batches, limit, |first, count| map.push(first, count))
-                .with_context(|| format!("cannot read {} from the source", named(&partition)))?;
+            let batches = repack(batches, limit, |first, count| map.push(first, count)).map_err(
+                |source| MirrorError::Unreadable {
+                    partition: partition.clone(),
+                    side: Side::Source,
+                    source,
+                },
+            )?;
             map.push(next, 0);
-            self.take_changes(&partition, &mut entries)?;
+            self.take_changes(&partition, &mut entries);
             planned.push(Outgoing { partition, producer_id, offset, batches: batches.into() });
         }
         let due = std::mem::replace(&mut self.planned, planned);
@@ -336,14 +336,6 @@ fn names(topics: &[Topic]) -> Vec<TopicName> {
     topics.iter().map(|topic| topic.name.clone()).collect()
 }
 
-fn start_again(topic: &TopicName, cause: &str) -> String {
-    format!("{cause}; after `klog topics delete {topic}` on the target, the copy starts again")
-}
-
-pub fn foreign(partition: &Partition) -> anyhow::Error {
-    let error =
-        anyhow!("{} on the target has records that this mirror did not write", named(partition));
-    let hint = "leave the topic out, or delete it on the target if nobody needs these records; \
-                a copy that began with --name needs the same name";
-    advise(error, hint)
+fn foreign(partition: &Partition) -> MirrorError {
+    MirrorError::ForeignRecords { partition: partition.clone() }
 }

@@ -5,17 +5,15 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
 use klog_base::{TopicId, TopicName, decode_text};
 use serde::{Deserialize, Serialize};
 
-use super::super::topic::named;
-use crate::cluster::Partition;
-use crate::exit::Hint as _;
+use super::error::{FolderError, ManifestFault, cannot};
+use crate::topic::{Partition, named};
 
 pub const FILE: &str = "mirror.json";
 pub const NEXT_FILE: &str = "mirror.json.next";
-const FORMAT: u32 = 1;
+pub const FORMAT: u32 = 1;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -72,19 +70,17 @@ impl Manifest {
     }
 
     /// `None` if the folder has no manifest.
-    pub fn read(folder: &Path) -> anyhow::Result<Option<Manifest>> {
+    pub fn read(folder: &Path) -> Result<Option<Manifest>, FolderError> {
         let path = folder.join(FILE);
         let bytes = match fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            bytes => bytes.with_context(|| format!("cannot read {}", path.display()))?,
+            bytes => bytes.map_err(cannot("read", &path))?,
         };
-        Manifest::parse(&bytes)
-            .with_context(|| format!("{} is not valid", path.display()))
-            .hint("`klog dump-segment --records` still reads the segments of the folder")
-            .map(Some)
+        let parsed = Manifest::parse(&bytes);
+        parsed.map(Some).map_err(|source| FolderError::InvalidManifest { path, source })
     }
 
-    fn parse(bytes: &[u8]) -> anyhow::Result<Manifest> {
+    fn parse(bytes: &[u8]) -> Result<Manifest, ManifestFault> {
         #[derive(Deserialize)]
         struct Version {
             format: u32,
@@ -92,7 +88,7 @@ impl Manifest {
         let text = decode_text(bytes)?;
         let Version { format } = serde_json::from_str(&text)?;
         if format != FORMAT {
-            return Err(anyhow!("it has format {format}, and this klog reads format {FORMAT}"));
+            return Err(ManifestFault::Format { format });
         }
         let manifest: Manifest = serde_json::from_str(&text)?;
         for (name, topic) in &manifest.topics {
@@ -103,25 +99,25 @@ impl Manifest {
                 [0, it.start].into_iter().chain(bases).chain([it.end]).is_sorted()
             };
             if TopicId::parse(&topic.id).is_none() || !topic.partitions.iter().all(is_ordered) {
-                return Err(anyhow!("topic {name} has an invalid id or offsets out of order"));
+                return Err(ManifestFault::Topic { topic: name.clone() });
             }
         }
         Ok(manifest)
     }
 
     /// Replaces the file, so that a power loss leaves the old or the new one.
-    pub fn write(&self, folder: &Path) -> anyhow::Result<()> {
+    pub fn write(&self, folder: &Path) -> Result<(), FolderError> {
         let (next, path) = (folder.join(NEXT_FILE), folder.join(FILE));
-        let mut text = serde_json::to_vec_pretty(self)?;
-        text.push(b'\n');
         let write = || {
+            let mut text = serde_json::to_vec_pretty(self)?;
+            text.push(b'\n');
             let mut file = File::create(&next)?;
             file.write_all(&text)?;
             file.sync_all()?;
             fs::rename(&next, &path)?;
             File::open(folder)?.sync_all()
         };
-        write().with_context(|| format!("cannot write {}", path.display()))
+        write().map_err(cannot("write", &path))
     }
 
     pub fn partition(&self, (topic, number): &Partition) -> Option<&StoredPartition> {
@@ -133,15 +129,13 @@ impl Manifest {
     }
 
     /// Checks that the segments of a partition have all their bytes.
-    pub fn check_segments(&self, folder: &Path, partition: &Partition) -> anyhow::Result<()> {
+    pub fn check_segments(&self, folder: &Path, partition: &Partition) -> Result<(), FolderError> {
         for segment in self.partition(partition).iter().flat_map(|it| &it.segments) {
             let path = segment_path(folder, partition, segment.base_offset);
             let found = fs::metadata(&path);
-            let found = found.with_context(|| format!("cannot read {}", path.display()))?.len();
+            let found = found.map_err(cannot("read", &path))?.len();
             if found < segment.bytes {
-                let (path, wanted) = (path.display(), segment.bytes);
-                return Err(anyhow!("{path} has {found} bytes, but {FILE} counts {wanted}"))
-                    .hint("the folder is incomplete; copy it again, or leave the topic out");
+                return Err(FolderError::ShortSegment { path, found, wanted: segment.bytes });
             }
         }
         Ok(())

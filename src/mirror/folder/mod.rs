@@ -3,9 +3,11 @@
 //! `TOPIC-PARTITION/OFFSET.log` are segments in Kafka's format, with the committed batches and the
 //! offsets of the source. The manifest says how many of their bytes count.
 
+mod error;
 mod manifest;
 mod reader;
 mod writer;
 
+pub use error::{FolderError, ManifestFault, SegmentFault};
 pub use reader::Reader;
 pub use writer::Writer;

@@ -5,18 +5,16 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
 use klog_base::{TopicId, TopicName};
 use klog_client::CommittedOffset;
 use klog_record::{Batch, BatchHeader, HEADER_LEN};
 
-use super::super::batches::committed;
-use super::super::topic::{
-    Extent, Groups, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition, in_turn,
+use super::error::{FolderError, SegmentFault};
+use super::manifest::{Manifest, Segment, segment_path};
+use crate::batches::committed;
+use crate::topic::{
+    Extent, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition, in_turn,
 };
-use super::manifest::{FILE, Manifest, Segment, segment_path};
-use crate::cluster::Partition;
-use crate::exit::Hint as _;
 
 /// Where a read has ended.
 #[derive(Clone, Copy)]
@@ -34,13 +32,12 @@ pub struct Reader {
     round: usize,
 }
 
-fn manifest_of(folder: &Path) -> anyhow::Result<Manifest> {
-    let missing = || anyhow!("{} has no {FILE}", folder.display());
-    Manifest::read(folder)?.ok_or_else(missing).hint("name a folder that `klog mirror` has written")
+fn manifest_of(folder: &Path) -> Result<Manifest, FolderError> {
+    Manifest::read(folder)?.ok_or_else(|| FolderError::NoManifest { folder: folder.to_owned() })
 }
 
 impl Reader {
-    pub fn open(folder: &Path) -> anyhow::Result<Reader> {
+    pub fn open(folder: &Path) -> Result<Reader, FolderError> {
         let manifest = manifest_of(folder)?;
         Ok(Reader { folder: folder.to_owned(), manifest, bookmarks: BTreeMap::new(), round: 0 })
     }
@@ -51,8 +48,8 @@ impl Reader {
 
     pub fn survey(
         &mut self,
-        is_selected: impl Fn(&str) -> bool,
-    ) -> anyhow::Result<(Vec<Topic>, Groups)> {
+        is_selected: &dyn Fn(&str) -> bool,
+    ) -> Result<(Vec<Topic>, Groups), FolderError> {
         self.manifest = manifest_of(&self.folder)?;
         let mut topics = Vec::new();
         for (name, stored) in self.manifest.topics.iter().filter(|(name, _)| is_selected(name)) {
@@ -88,7 +85,7 @@ impl Reader {
         Ok((topics, groups))
     }
 
-    pub fn read(&mut self, from: &Positions) -> anyhow::Result<Vec<Piece>> {
+    pub fn read(&mut self, from: &Positions) -> Result<Vec<Piece>, FolderError> {
         self.round += 1;
         let (mut pieces, mut bytes) = (Vec::new(), 0);
         for (partition, position) in in_turn(from, self.round) {
@@ -110,7 +107,7 @@ impl Reader {
         key: &Partition,
         position: i64,
         most: usize,
-    ) -> anyhow::Result<Option<Piece>> {
+    ) -> Result<Option<Piece>, FolderError> {
         let Some(stored) = self.manifest.partition(key).filter(|it| position < it.end) else {
             return Ok(None);
         };
@@ -125,8 +122,7 @@ impl Reader {
                 Some(segment) if mark.byte < segment.bytes => {
                     let path = segment_path(&self.folder, key, segment.base_offset);
                     batches = read_batches(&path, *segment, stored.end, &mut mark, most)
-                        .with_context(|| format!("cannot read {}", path.display()))
-                        .hint("`klog dump-segment --verify` on the file shows the damage")?;
+                        .map_err(|source| FolderError::UnreadableSegment { path, source })?;
                 }
                 Some(_) if mark.segment + 1 < stored.segments.len() => {
                     (mark.segment, mark.byte) = (mark.segment + 1, 0);
@@ -151,23 +147,24 @@ fn read_batches(
     end: i64,
     mark: &mut Bookmark,
     most: usize,
-) -> anyhow::Result<Vec<Batch>> {
+) -> Result<Vec<Batch>, SegmentFault> {
     let (file, start) = (File::open(path)?, mark.byte);
     let left = usize::try_from(segment.bytes - start).unwrap_or(usize::MAX);
-    let damaged = |at: usize| format!("the batch at byte {} is damaged", start + at as u64);
+    let damaged = |at: usize, source| SegmentFault::Header { byte: start + at as u64, source };
     let mut head = [0; HEADER_LEN];
     file.read_exact_at(&mut head, start)?;
-    let first = BatchHeader::parse(&head).with_context(|| damaged(0))?.size_in_bytes();
+    let first = BatchHeader::parse(&head).map_err(|error| damaged(0, Some(error)))?.size_in_bytes();
     let mut bytes = vec![0; most.max(first).min(left)];
     file.read_exact_at(&mut bytes, start)?;
     // No checksum covers offsets and lengths, and a wrong one would drop records silently.
     let mut next = if start == 0 { segment.base_offset } else { 0 };
     let mut whole = 0;
     while whole < bytes.len() && (whole + HEADER_LEN <= bytes.len() || bytes.len() == left) {
-        let header = BatchHeader::parse(&bytes[whole..]).with_context(|| damaged(whole))?;
+        let header =
+            BatchHeader::parse(&bytes[whole..]).map_err(|error| damaged(whole, Some(error)))?;
         let behind = whole + header.size_in_bytes();
         if behind > left || header.base_offset < next || header.last_offset() >= end {
-            return Err(anyhow!(damaged(whole)));
+            return Err(damaged(whole, None));
         }
         // The last batch waits for the next read unless its successor confirms its offsets.
         let is_confirmed = behind == left || behind + HEADER_LEN <= bytes.len() || whole == 0;

@@ -7,18 +7,15 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, anyhow};
 use klog_record::{Batch, BatchProducer, HEADER_LEN};
 
-use super::super::batches::header_of;
-use super::super::failure::source_recreated;
-use super::super::sides::Access;
-use super::super::topic::{Groups, Piece, Positions, Topic, named};
+use super::error::{FolderError, cannot};
 use super::manifest::{
-    FILE, Manifest, NEXT_FILE, Segment, StoredOffset, StoredPartition, StoredTopic, segment_path,
+    Manifest, NEXT_FILE, Segment, StoredOffset, StoredPartition, StoredTopic, segment_path,
 };
-use crate::cluster::Partition;
-use crate::exit::Hint as _;
+use crate::batches::header_of;
+use crate::sides::Access;
+use crate::topic::{Groups, Partition, Piece, Positions, Topic, named};
 
 /// Bounds the bytes that a reader skips when it starts in the middle.
 const SEGMENT_BYTES: u64 = 256 << 20;
@@ -39,14 +36,13 @@ pub struct Writer {
 }
 
 impl Writer {
-    pub fn open(folder: &Path, cluster_id: String, access: Access) -> anyhow::Result<Writer> {
+    pub fn open(folder: &Path, cluster_id: String, access: Access) -> Result<Writer, FolderError> {
         let lock = (access == Access::Write).then(|| lock(folder)).transpose()?;
         let manifest = match Manifest::read(folder)? {
             Some(manifest) if manifest.cluster_id == cluster_id => manifest,
-            Some(Manifest { cluster_id: other, .. }) => {
-                let folder = folder.display();
-                return Err(anyhow!("{folder} is a copy of cluster {other}, not of {cluster_id}"))
-                    .hint("give each cluster a folder of its own");
+            Some(Manifest { cluster_id: found, .. }) => {
+                let folder = folder.to_owned();
+                return Err(FolderError::OtherCluster { folder, found, wanted: cluster_id });
             }
             None => {
                 require_empty(folder)?;
@@ -65,13 +61,12 @@ impl Writer {
         self.manifest.partition(partition).is_some()
     }
 
-    pub fn prepare(&mut self, topics: &[Topic]) -> anyhow::Result<Positions> {
+    pub fn prepare(&mut self, topics: &[Topic]) -> Result<Positions, FolderError> {
         let mut positions = Positions::new();
         for topic in topics {
             let stored = self.manifest.topics.get(topic.name.as_str());
             if stored.is_some_and(|stored| stored.id != topic.id.to_string()) {
-                let remedy = "copy the new one to another folder".to_owned();
-                return Err(source_recreated(&topic.name, remedy));
+                return Err(FolderError::SourceRecreated { topic: topic.name.clone() });
             }
             if self.lock.is_some() {
                 self.describe(topic);
@@ -81,8 +76,7 @@ impl Writer {
                 if self.checked.insert(key.clone()) {
                     self.manifest.check_segments(&self.folder, &key)?;
                     if self.lock.is_some() {
-                        let what = || format!("cannot write to {}", self.folder.display());
-                        self.discard_uncommitted(&key).with_context(what)?;
+                        self.discard_uncommitted(&key).map_err(cannot("write to", &self.folder))?;
                     }
                 }
                 positions.insert(key, end);
@@ -138,11 +132,11 @@ impl Writer {
         Ok(())
     }
 
-    pub fn write(&mut self, pieces: Vec<Piece>) -> anyhow::Result<()> {
+    pub fn write(&mut self, pieces: Vec<Piece>) -> Result<(), FolderError> {
         for Piece { partition, batches, next } in pieces {
-            let stored = self.manifest.partition_mut(&partition);
-            let stored =
-                stored.with_context(|| format!("{} is not prepared", named(&partition)))?;
+            let Some(stored) = self.manifest.partition_mut(&partition) else {
+                return Err(FolderError::NotPrepared { partition });
+            };
             if let Some(first) = batches.first() {
                 let open = stored.segments.pop_if(|last| last.bytes < SEGMENT_BYTES);
                 let base_offset = first.header().base_offset;
@@ -152,8 +146,8 @@ impl Writer {
                     self.unsynced
                         .extend([self.folder.join(named(&partition)), self.folder.clone()]);
                 }
-                segment.bytes = append(&path, segment.bytes, &batches)
-                    .with_context(|| format!("cannot write {}", path.display()))?;
+                segment.bytes =
+                    append(&path, segment.bytes, &batches).map_err(cannot("write", &path))?;
                 stored.segments.push(segment);
                 self.unsynced.insert(path);
             }
@@ -166,7 +160,7 @@ impl Writer {
         }
     }
 
-    pub fn store_groups(&mut self, groups: &Groups) -> anyhow::Result<()> {
+    pub fn store_groups(&mut self, groups: &Groups) -> Result<(), FolderError> {
         for (group, offsets) in groups {
             let topics = self.manifest.groups.entry(group.clone()).or_default();
             for ((topic, number), committed) in offsets {
@@ -183,13 +177,13 @@ impl Writer {
     }
 
     /// Syncs the segments, then replaces the manifest.
-    pub fn commit(&mut self) -> anyhow::Result<()> {
+    pub fn commit(&mut self) -> Result<(), FolderError> {
         if self.changed.take().is_none() {
             return Ok(());
         }
         for path in std::mem::take(&mut self.unsynced) {
             let synced = File::open(&path).and_then(|file| file.sync_all());
-            synced.with_context(|| format!("cannot write {}", path.display()))?;
+            synced.map_err(cannot("write", &path))?;
         }
         self.manifest.write(&self.folder)
     }
@@ -210,7 +204,7 @@ fn append(path: &Path, at: u64, batches: &[Batch]) -> io::Result<u64> {
 }
 
 /// Creates the folder, only for its owner as a data directory is, and locks it.
-fn lock(folder: &Path) -> anyhow::Result<File> {
+fn lock(folder: &Path) -> Result<File, FolderError> {
     let open = || {
         if !folder.is_dir() {
             DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
@@ -218,28 +212,23 @@ fn lock(folder: &Path) -> anyhow::Result<File> {
         }
         File::open(folder)
     };
-    let file = open().with_context(|| format!("cannot create {}", folder.display()))?;
+    let file = open().map_err(cannot("create", folder))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => {
-            Err(anyhow!("another mirror writes to {}", folder.display())).hint("stop it first")
-        }
-        Err(TryLockError::Error(error)) => {
-            Err(error).with_context(|| format!("cannot lock {}", folder.display()))
-        }
+        Err(TryLockError::WouldBlock) => Err(FolderError::Locked { folder: folder.to_owned() }),
+        Err(TryLockError::Error(error)) => Err(cannot("lock", folder)(error)),
     }
 }
 
 /// A broker's data directory has files of the same names, which the mirror would overwrite.
-fn require_empty(folder: &Path) -> anyhow::Result<()> {
+fn require_empty(folder: &Path) -> Result<(), FolderError> {
     let entries = match fs::read_dir(folder) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        entries => entries.with_context(|| format!("cannot read {}", folder.display()))?,
+        entries => entries.map_err(cannot("read", folder))?,
     };
     let mut names = entries.flatten().map(|entry| entry.file_name());
     match names.any(|name| name != NEXT_FILE && name != "lost+found") {
-        true => Err(anyhow!("{} has other files, and no {FILE}", folder.display()))
-            .hint("name a new or empty folder"),
+        true => Err(FolderError::NotEmpty { folder: folder.to_owned() }),
         false => Ok(()),
     }
 }

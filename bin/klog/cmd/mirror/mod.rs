@@ -1,31 +1,25 @@
 //! `klog mirror`: copies topics and the offsets of groups between clusters and folders.
-//!
-//! A [`sides::Source`] reads committed batches, and a [`sides::Target`] appends them. The target
-//! alone knows how far the copy is. So there is one way to recover, from a moved leader as from
-//! kill -9: [`copy`] opens the target again and continues there.
 
-mod batches;
-mod cluster;
-mod copy;
-mod failure;
-mod folder;
-mod offset_map;
+mod hints;
 mod report;
 mod sides;
-mod topic;
-mod verify;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use regex::Regex;
+use klog_mirror::{MirrorJob, MirrorNote, TopicPattern};
+use parking_lot::Mutex;
 
+use self::hints::explain;
 use self::report::Report;
-use self::sides::Side;
+use self::sides::Location;
 use crate::admin_args::{self, Change};
 use crate::exit::Ended;
 use crate::logging::{self, LogArgs};
-use crate::output::{ListFormat, note};
+use crate::output::{ListFormat, Progress, note};
 use crate::values;
+
+const RETRY_LIMIT: Duration = Duration::from_secs(30);
 
 /// Copy topics and groups between clusters, or to and from a folder
 ///
@@ -46,16 +40,16 @@ pub struct Args {
     ///
     /// An expression has to match the whole name. Topics whose names begin with __ are only copied
     /// if an expression names them; Kafka's internal topics never are.
-    #[arg(value_name = "PATTERN", value_parser = values::whole_name)]
-    patterns: Vec<Regex>,
+    #[arg(value_name = "PATTERN", value_parser = pattern)]
+    patterns: Vec<TopicPattern>,
 
     /// The profile, servers or folder to read
     #[arg(long, value_name = "SIDE", value_parser = sides::parse)]
-    from: Side,
+    from: Location,
 
     /// The profile, servers or folder to write
     #[arg(long, value_name = "SIDE", value_parser = sides::parse)]
-    to: Side,
+    to: Location,
 
     /// Also copy committed offsets: each group continues at the same record
     ///
@@ -98,8 +92,12 @@ pub struct Args {
     timeout: Option<Duration>,
 }
 
+fn pattern(text: &str) -> Result<TopicPattern, String> {
+    Ok(TopicPattern { text: text.to_owned(), whole_name: values::whole_name(text)? })
+}
+
 fn name(text: &str) -> Result<String, String> {
-    match cluster::state_topic(text) {
+    match klog_mirror::state_topic(text) {
         Ok(_) if !text.is_empty() => Ok(text.to_owned()),
         _ => Err("a name has up to 200 letters, digits, dots, underscores and hyphens".to_owned()),
     }
@@ -110,17 +108,58 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     crate::disable_huge_pages();
     let shows_progress = logging::wants_progress(log);
     if args.verify {
-        return admin_args::run(log, verify::run(&args, shows_progress));
+        return admin_args::run(log, verify(&args, shows_progress));
     }
     if args.change.dry_run {
-        return admin_args::run(log, copy::show_plan(&args));
+        return admin_args::run(log, plan(&args));
     }
     // The report outlives the work, which a signal ends at any point.
     let mut report = Report::new(shows_progress);
-    let ended = admin_args::run(log, copy::run(&args, &mut report));
+    let ended = admin_args::run(log, copy(&args, &mut report));
     let printed = report.print(args.format, ended.is_ok());
     if ended.as_ref().is_err_and(|error| matches!(error.downcast_ref(), Some(Ended::Signal(_)))) {
         note("stopped; the same command continues the copy");
     }
     ended.and(printed)
+}
+
+async fn copy(args: &Args, report: &mut Report) -> anyhow::Result<()> {
+    klog_mirror::copy(&job(args).await?, report).await.map_err(explain)
+}
+
+async fn plan(args: &Args) -> anyhow::Result<()> {
+    let planned = klog_mirror::plan(&job(args).await?).await.map_err(explain)?;
+    report::print_plan(planned, args.format)
+}
+
+async fn verify(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
+    let job = job(args).await?;
+    let progress = Progress::bytes(shows_progress, None);
+    let compared =
+        klog_mirror::verify(&job, &|topic, bytes| progress.advance_to(bytes, || topic.to_string()))
+            .await;
+    progress.finish();
+    report::print_comparison(compared.map_err(explain)?, args.format)
+}
+
+async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
+    let (from, to) = sides::connect(args).await?;
+    // Each note appears once, also in a mirror that runs for weeks.
+    let shown = Mutex::new(BTreeSet::new());
+    let note_once = move |news: MirrorNote| {
+        if shown.lock().insert(news.to_string()) {
+            note(news);
+        }
+    };
+    Ok(MirrorJob {
+        from,
+        to,
+        patterns: args.patterns.clone(),
+        groups: args.groups,
+        follow: args.follow,
+        accept_loss: args.accept_loss,
+        name: args.name.clone(),
+        retry_limit: (!args.follow).then(|| args.timeout.unwrap_or(RETRY_LIMIT)),
+        on_note: Box::new(note_once),
+    })
 }

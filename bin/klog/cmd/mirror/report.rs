@@ -1,13 +1,17 @@
-//! Counts what a mirror has copied, for the progress line and the final table.
+//! Prints the progress line of a mirror, and the tables of a copy, a plan and a comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::anyhow;
 use klog_base::TopicName;
+use klog_mirror::{
+    Compared, CopyObserver, Extent, Groups, Partition, PieceCount, PlannedChange, PlannedTopic,
+    Positions, RefusedGroups, Topic,
+};
 use serde::Serialize;
 
-use super::topic::{Groups, Piece, Positions, Topic};
-use crate::cluster::Partition;
-use crate::output::{ListFormat, Progress, Row, Rows, count, size};
+use crate::exit::Hint as _;
+use crate::output::{ListFormat, Progress, Row, Rows, count, or_dash, size};
 
 #[derive(Default, Serialize)]
 struct Copied {
@@ -34,14 +38,7 @@ impl Row for Copied {
     }
 }
 
-/// The numbers of a piece, which the target has taken.
-pub struct PieceCount {
-    partition: Partition,
-    records: u64,
-    bytes: u64,
-    next: i64,
-}
-
+/// Counts the copied records and groups.
 pub struct Report {
     topics: BTreeMap<TopicName, Copied>,
     /// The position and the end of each partition.
@@ -58,51 +55,9 @@ impl Report {
         Report { topics: BTreeMap::new(), ranges: BTreeMap::new(), behind: 0, records: 0, progress }
     }
 
-    pub fn count(piece: &Piece) -> PieceCount {
-        let (records, bytes) = (piece.records(), piece.bytes());
-        PieceCount { partition: piece.partition.clone(), records, bytes, next: piece.next }
-    }
-
-    pub fn on_survey(&mut self, topics: &[Topic], positions: &Positions) {
-        for topic in topics {
-            let copied = self.topics.entry(topic.name.clone()).or_default();
-            (copied.topic, copied.partitions) = (topic.name.to_string(), topic.partitions.len());
-        }
-        let extents = topics.iter().flat_map(Topic::extents);
-        let range = |(key, it): (Partition, super::topic::Extent)| {
-            let position = *positions.get(&key)?;
-            Some((key, (position.min(it.end), it.end)))
-        };
-        self.ranges = extents.filter_map(range).collect();
-        self.behind = self.ranges.values().map(|(position, end)| end - position).sum();
-        self.show(0);
-    }
-
-    pub fn on_copied(&mut self, piece: PieceCount) {
-        if let Some(copied) = self.topics.get_mut(&piece.partition.0) {
-            copied.records += piece.records;
-            copied.bytes += piece.bytes;
-        }
-        if let Some((position, end)) = self.ranges.get_mut(&piece.partition) {
-            let next = piece.next.min(*end);
-            self.behind -= next - std::mem::replace(position, next);
-        }
-        self.records += piece.records;
-        self.show(piece.bytes);
-    }
-
     fn show(&self, bytes: u64) {
         let text = || format!("{}, {} behind", count(self.records, "record"), self.behind);
         self.progress.advance_to(bytes, text);
-    }
-
-    pub fn on_groups(&mut self, groups: &Groups, refused: &[(String, String)]) {
-        self.topics.values_mut().for_each(|copied| copied.groups = 0);
-        for (_, offsets) in groups.iter().filter(|it| refused.iter().all(|(of, _)| of != it.0)) {
-            for topic in offsets.keys().map(|(topic, _)| topic).collect::<BTreeSet<_>>() {
-                self.topics.entry(topic.clone()).and_modify(|copied| copied.groups += 1);
-            }
-        }
     }
 
     /// Prints a row per topic; after a failure, only if something was copied.
@@ -117,5 +72,121 @@ impl Report {
         let mut rows = Rows::new(format);
         self.topics.into_values().try_for_each(|copied| rows.push(copied))?;
         rows.finish_or(|| "the source has no topics that you may see".to_owned())
+    }
+}
+
+impl CopyObserver for Report {
+    fn on_survey(&mut self, topics: &[Topic], positions: &Positions) {
+        for topic in topics {
+            let copied = self.topics.entry(topic.name.clone()).or_default();
+            (copied.topic, copied.partitions) = (topic.name.to_string(), topic.partitions.len());
+        }
+        let extents = topics.iter().flat_map(Topic::extents);
+        let range = |(key, it): (Partition, Extent)| {
+            let position = *positions.get(&key)?;
+            Some((key, (position.min(it.end), it.end)))
+        };
+        self.ranges = extents.filter_map(range).collect();
+        self.behind = self.ranges.values().map(|(position, end)| end - position).sum();
+        self.show(0);
+    }
+
+    fn on_copied(&mut self, piece: PieceCount) {
+        if let Some(copied) = self.topics.get_mut(&piece.partition.0) {
+            copied.records += piece.records;
+            copied.bytes += piece.bytes;
+        }
+        if let Some((position, end)) = self.ranges.get_mut(&piece.partition) {
+            let next = piece.next.min(*end);
+            self.behind -= next - std::mem::replace(position, next);
+        }
+        self.records += piece.records;
+        self.show(piece.bytes);
+    }
+
+    fn on_groups(&mut self, groups: &Groups, refused: &RefusedGroups) {
+        self.topics.values_mut().for_each(|copied| copied.groups = 0);
+        for (_, offsets) in groups.iter().filter(|it| refused.0.iter().all(|(of, _)| of != it.0)) {
+            for topic in offsets.keys().map(|(topic, _)| topic).collect::<BTreeSet<_>>() {
+                self.topics.entry(topic.clone()).and_modify(|copied| copied.groups += 1);
+            }
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Planned {
+    topic: String,
+    change: &'static str,
+    partitions: usize,
+    offsets: i64,
+    groups: usize,
+    dry_run: bool,
+}
+
+impl Row for Planned {
+    const HEADER: &'static [&'static str] = &["topic", "change", "partitions", "offsets", "groups"];
+    const NUMBERS: &'static [&'static str] = &["partitions", "offsets", "groups"];
+
+    fn cells(&self) -> Vec<String> {
+        let numbers =
+            [self.partitions.to_string(), self.offsets.to_string(), self.groups.to_string()];
+        [self.topic.clone(), self.change.to_owned()].into_iter().chain(numbers).collect()
+    }
+}
+
+/// Prints the result of `--dry-run`.
+///
+/// # Errors
+/// If stdout cannot be written.
+pub fn print_plan(planned: Vec<PlannedTopic>, format: ListFormat) -> anyhow::Result<()> {
+    let mut rows = Rows::new(format);
+    for PlannedTopic { topic, change, partitions, offsets, groups } in planned {
+        let change = match change {
+            PlannedChange::Create => "create",
+            PlannedChange::AddPartitions => "add partitions",
+            PlannedChange::Continue => "continue",
+            PlannedChange::None => "none",
+        };
+        let topic = topic.to_string();
+        rows.push(Planned { topic, change, partitions, offsets, groups, dry_run: true })?;
+    }
+    rows.finish_or(|| "the source has no topics".to_owned())
+}
+
+impl Row for Compared {
+    const HEADER: &'static [&'static str] =
+        &["topic", "equal", "cleaned", "pending", "different", "detail"];
+    const NUMBERS: &'static [&'static str] = &["equal", "cleaned", "pending", "different"];
+
+    fn cells(&self) -> Vec<String> {
+        let numbers = [self.equal, self.cleaned, self.pending, self.different];
+        let mut cells = vec![self.topic.clone()];
+        cells.extend(numbers.map(|number| number.to_string()));
+        cells.push(or_dash(&self.detail));
+        cells
+    }
+
+    fn is_bad(&self) -> bool {
+        self.pending > 0 || self.different > 0
+    }
+}
+
+/// Prints the result of `--verify`.
+///
+/// # Errors
+/// If the sides differ, or stdout cannot be written.
+pub fn print_comparison(compared: Vec<Compared>, format: ListFormat) -> anyhow::Result<()> {
+    let bad = compared.iter().filter(|row| row.is_bad()).count();
+    let hint = match compared.iter().any(|row| row.different > 0) {
+        true => "the column detail names the first difference of each topic",
+        false => "the same command without --verify copies the pending records",
+    };
+    let mut rows = Rows::new(format);
+    compared.into_iter().try_for_each(|row| rows.push(row))?;
+    rows.finish_or(|| "the source has no topics that you may see".to_owned())?;
+    match bad {
+        0 => Ok(()),
+        _ => Err(anyhow!("the sides differ in {}", count(bad, "topic"))).hint(hint),
     }
 }

@@ -1,0 +1,73 @@
+//! Works out the changes of a copy, and makes none.
+
+use klog_base::TopicName;
+
+use crate::copy::check_positions;
+use crate::error::MirrorError;
+use crate::job::{MirrorJob, Side};
+use crate::retries::Retries;
+use crate::sides::{Access, Source, Target};
+use crate::topic::Topic;
+
+/// The work that a copy has left in one topic.
+#[derive(Debug)]
+pub struct PlannedTopic {
+    pub topic: TopicName,
+    pub change: PlannedChange,
+    pub partitions: usize,
+    /// Includes markers, aborted records and the gaps of compaction.
+    pub offsets: i64,
+    pub groups: usize,
+}
+
+/// The change to a topic of the target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlannedChange {
+    Create,
+    AddPartitions,
+    Continue,
+    None,
+}
+
+/// Plans the copy of each selected topic.
+///
+/// # Errors
+/// A side cannot be read, or a copy would refuse to start.
+pub async fn plan(job: &MirrorJob) -> Result<Vec<PlannedTopic>, MirrorError> {
+    let mut retries = Retries::new(job.retry_limit);
+    loop {
+        match attempt(job).await {
+            Ok(planned) => return Ok(planned),
+            Err(error) => retries.on_failure(error).await?,
+        }
+    }
+}
+
+async fn attempt(job: &MirrorJob) -> Result<Vec<PlannedTopic>, MirrorError> {
+    let mut source = Source::open(&job.from, Side::Source)?;
+    let mut target = Target::open(job, &source, Access::Inspect).await?;
+    let (topics, groups) = source.survey(job).await?;
+    job.require_topics(&topics)?;
+    if let Target::Cluster(writer) = &target {
+        writer.check_ids(&topics, &[].into(), job.reads_cluster()).await?;
+    }
+    let mut positions = target.prepare(&topics, &*job.on_note).await?;
+    check_positions(job, &topics, &mut positions)?;
+    let row = |topic: &Topic| {
+        let known = topic.extents().filter(|(key, _)| positions.contains_key(key)).count();
+        let left =
+            topic.extents().map(|(key, it)| it.end - positions.get(&key).unwrap_or(&it.start));
+        let offsets = left.map(|left| left.max(0)).sum();
+        let change = match (known, offsets) {
+            (0, _) => PlannedChange::Create,
+            _ if known < topic.partitions.len() => PlannedChange::AddPartitions,
+            (_, 0) => PlannedChange::None,
+            _ => PlannedChange::Continue,
+        };
+        let groups =
+            groups.values().filter(|it| it.keys().any(|(of, _)| *of == topic.name)).count();
+        let partitions = topic.partitions.len();
+        PlannedTopic { topic: topic.name.clone(), change, partitions, offsets, groups }
+    };
+    Ok(topics.iter().map(row).collect())
+}
