@@ -8,16 +8,15 @@ use std::net::TcpListener;
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
-use klog_base::{BrokerId, quoted};
+use klog_base::BrokerId;
 use klog_config::{Listener, parse_properties};
 use klog_log::file_names::META_PROPERTIES;
 use klog_os::Os;
 use klog_quorum::{NewNode, format};
 
-use super::shared::{BROKERS, Shared};
-use crate::cmd::serve::neighbours::{controller_address, listeners};
-use crate::exit::{Hint as _, advise};
+use super::error::LayoutError;
+use super::shared::{BROKERS, SharedSettings};
+use crate::addresses::{controller_address, listeners};
 
 pub const HOST: &str = "127.0.0.1";
 /// The name of the listener for controllers.
@@ -30,10 +29,12 @@ const MAX_VOTERS: u16 = 5;
 /// The nodes of one machine answer soon, and a new cluster should not wait for its first election.
 const ELECTION_MS: u16 = 150;
 
-pub fn config(data: &Path, id: u16) -> PathBuf {
+/// The configuration of a node in the folder of its cluster.
+pub fn config_file(data: &Path, id: u16) -> PathBuf {
     data.join(format!("{id}.properties"))
 }
 
+/// The data directory of a node in the folder of its cluster.
 pub fn log_dir(data: &Path, id: u16) -> PathBuf {
     data.join(id.to_string())
 }
@@ -42,18 +43,17 @@ pub fn log_dir(data: &Path, id: u16) -> PathBuf {
 ///
 /// # Errors
 /// `data` is such a folder.
-pub fn refuse_cluster(data: &Path) -> anyhow::Result<()> {
+pub fn refuse_cluster(data: &Path) -> Result<(), LayoutError> {
     let nodes = count(data);
     if nodes == 0 || data.join(META_PROPERTIES).exists() {
         return Ok(());
     }
-    let error = anyhow!("{} holds a cluster of {nodes} nodes, not a single one", data.display());
-    Err(advise(error, format!("klog serve --cluster {nodes} --data-dir {}", quoted(data))))
+    Err(LayoutError::HoldsCluster { folder: data.to_owned(), nodes })
 }
 
 /// The number of nodes with a configuration file.
 fn count(data: &Path) -> u16 {
-    (1..).take_while(|id| config(data, *id).exists()).count() as u16
+    (1..).take_while(|id| config_file(data, *id).exists()).count() as u16
 }
 
 /// Prepares a new cluster, or checks the one that is there. With `shared`, its files are written again.
@@ -65,40 +65,31 @@ pub fn prepare(
     data: &Path,
     nodes: u16,
     base_port: Option<u16>,
-    shared: Option<&Shared>,
-) -> anyhow::Result<Vec<Addresses>> {
+    shared: Option<&SharedSettings>,
+) -> Result<Vec<Addresses>, LayoutError> {
     let known = count(data);
     if data.join(META_PROPERTIES).exists() {
-        let error = anyhow!("{} holds a single node, not a cluster", data.display());
-        return Err(advise(error, format!("klog serve --data-dir {}", quoted(data))));
+        return Err(LayoutError::HoldsSingleNode { folder: data.to_owned() });
     }
     // Port 0 has selected free ones.
     let is_other = |port: u16| {
-        let first = read_addresses(&config(data, 1));
+        let first = read_addresses(&config_file(data, 1));
         port > 0 && first.is_ok_and(|first| first.clients != format!("{HOST}:{port}"))
     };
     if known > 0 && base_port.is_some_and(is_other) {
-        let file = config(data, 1);
-        return Err(anyhow!("{} already holds a cluster with ports of its own", data.display()))
-            .hint(format!(
-                "leave --base-port out; {} and its neighbours have the ports",
-                file.display()
-            ));
+        return Err(LayoutError::OtherPorts { folder: data.to_owned() });
     }
     if known > 0 && known != nodes {
-        let error = anyhow!("{} holds a cluster of {known} nodes", data.display());
-        let first = format!("klog serve --cluster {known} --data-dir {}", quoted(data));
-        return Err(advise(
-            error,
-            format!("{first}; further nodes join it with klog serve --join"),
-        ));
+        return Err(LayoutError::OtherSize { folder: data.to_owned(), nodes: known });
     }
     if known == 0 {
-        let base_port = base_port.unwrap_or(shared.map_or(BASE_PORT, Shared::port));
-        return create(data, nodes, base_port, shared)
-            .with_context(|| format!("cannot create a cluster in {}", data.display()));
+        let base_port = base_port.unwrap_or(shared.map_or(BASE_PORT, SharedSettings::port));
+        return create(data, nodes, base_port, shared).map_err(|error| LayoutError::Create {
+            folder: data.to_owned(),
+            source: error.into(),
+        });
     }
-    let addresses = (1..=nodes).map(|id| read_addresses(&config(data, id)));
+    let addresses = (1..=nodes).map(|id| read_addresses(&config_file(data, id)));
     let addresses = addresses.collect::<Result<Vec<_>, _>>()?;
     if shared.is_some() {
         write(data, &addresses, shared)?;
@@ -116,23 +107,23 @@ pub struct Addresses {
 }
 
 impl Addresses {
-    fn after(clients: String) -> anyhow::Result<Addresses> {
+    fn after(clients: String) -> Result<Addresses, LayoutError> {
         let controllers = controller_address(&clients)?;
         Ok(Addresses { clients, brokers: controller_address(&controllers)?, controllers })
     }
 }
 
 /// The addresses in a node's configuration.
-fn read_addresses(file: &Path) -> anyhow::Result<Addresses> {
-    let text =
-        std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+fn read_addresses(file: &Path) -> Result<Addresses, LayoutError> {
+    let text = std::fs::read_to_string(file)
+        .map_err(|source| LayoutError::Read { file: file.to_owned(), source })?;
     let entries = parse_properties(&text);
     let listeners = entries.iter().rev().find(|entry| entry.key == "listeners");
     let listeners = listeners.and_then(|entry| Listener::parse_all(&entry.value).ok());
     let listeners = listeners.unwrap_or_default();
     let named = |name: &str| listeners.iter().find(|it| it.name == name).map(Listener::address);
     let (Some(clients), Some(controllers)) = (listeners.first(), named(CONTROLLER)) else {
-        return Err(anyhow!("{} has no listener for controllers", file.display()));
+        return Err(LayoutError::NoControllerListener { file: file.to_owned() });
     };
     let brokers = named(BROKERS).map_or_else(|| controller_address(&controllers), Ok)?;
     Ok(Addresses { clients: format!("{HOST}:{}", clients.port), controllers, brokers })
@@ -149,8 +140,8 @@ fn create(
     data: &Path,
     nodes: u16,
     base_port: u16,
-    shared: Option<&Shared>,
-) -> anyhow::Result<Vec<Addresses>> {
+    shared: Option<&SharedSettings>,
+) -> Result<Vec<Addresses>, LayoutError> {
     let addresses = addresses(nodes, base_port)?;
     let is_voter = |id: u16| id <= voters(nodes);
     let listener = |address: &str| {
@@ -168,7 +159,11 @@ fn create(
 }
 
 /// Writes the configuration of each node. The last value of a key counts.
-fn write(data: &Path, addresses: &[Addresses], shared: Option<&Shared>) -> anyhow::Result<()> {
+fn write(
+    data: &Path,
+    addresses: &[Addresses],
+    shared: Option<&SharedSettings>,
+) -> Result<(), LayoutError> {
     let nodes = addresses.len() as u16;
     let controllers = addresses.iter().take(voters(nodes).into()).map(|own| &*own.controllers);
     let controllers = controllers.collect::<Vec<_>>().join(",");
@@ -179,7 +174,7 @@ fn write(data: &Path, addresses: &[Addresses], shared: Option<&Shared>) -> anyho
             ("default.replication.factor", nodes.min(3).to_string()),
             ("min.insync.replicas", nodes.min(2).to_string()),
         ];
-        settings.extend(shared.into_iter().flat_map(Shared::settings));
+        settings.extend(shared.into_iter().flat_map(SharedSettings::settings));
         settings.extend(match shared {
             Some(shared) => shared.listeners(own),
             None => listeners(&own.clients, &own.controllers),
@@ -194,7 +189,7 @@ fn write(data: &Path, addresses: &[Addresses], shared: Option<&Shared>) -> anyho
         for (key, value) in settings {
             let _ = writeln!(text, "{key}={}", escape(&value)); // a String takes everything
         }
-        write_private(&config(data, id), &text)?;
+        write_private(&config_file(data, id), &text)?;
     }
     match shared {
         Some(shared) => write_private(&data.join(ADMIN), &shared.admin_properties(addresses)),
@@ -209,29 +204,31 @@ fn escape(value: &str) -> String {
 }
 
 /// Writes a file with passwords.
-fn write_private(path: &Path, text: &str) -> anyhow::Result<()> {
+fn write_private(path: &Path, text: &str) -> Result<(), LayoutError> {
     let mut options = std::fs::OpenOptions::new();
     let file = options.write(true).create(true).truncate(true).mode(0o600).open(path);
     let written = file.and_then(|mut file| {
         file.set_permissions(Permissions::from_mode(0o600))?;
         file.write_all(text.as_bytes())
     });
-    written.with_context(|| format!("cannot write {}", path.display()))
+    written.map_err(|source| LayoutError::Write { file: path.to_owned(), source })
 }
 
 /// The addresses of each node. Base port 0 selects free ports.
-fn addresses(nodes: u16, base_port: u16) -> anyhow::Result<Vec<Addresses>> {
+fn addresses(nodes: u16, base_port: u16) -> Result<Vec<Addresses>, LayoutError> {
     if base_port > 0 {
         let address = |at: u16| {
-            let port = base_port.checked_add(at).context("the ports end at 65535")?;
+            let port = base_port.checked_add(at).ok_or(LayoutError::PortsExhausted)?;
             Addresses::after(format!("{HOST}:{port}"))
         };
         return (0..nodes).map(address).collect();
     }
     let bind = |_| TcpListener::bind((HOST, 0));
-    let free = (0..nodes * 3).map(bind).collect::<Result<Vec<_>, _>>()?;
+    let free =
+        (0..nodes * 3).map(bind).collect::<Result<Vec<_>, _>>().map_err(LayoutError::Bind)?;
     let addresses = free.iter().map(|socket| Ok(socket.local_addr()?.to_string()));
-    let addresses = addresses.collect::<Result<Vec<_>, std::io::Error>>()?;
+    let addresses =
+        addresses.collect::<Result<Vec<_>, std::io::Error>>().map_err(LayoutError::Bind)?;
     let of_node = |own: &[String]| Addresses {
         clients: own[0].clone(),
         controllers: own[1].clone(),

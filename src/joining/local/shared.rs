@@ -1,16 +1,12 @@
-//! The settings that all nodes of `klog serve --cluster N` take from `--config` and `--set`. Clients use the
-//! listener of the file. The nodes reach each other on 127.0.0.1, and log in with a password that is new
-//! at each start.
+//! The operator's settings for all nodes. Clients use the configured listener. The nodes reach each
+//! other on 127.0.0.1, and log in with a password that is new at each start.
 
-use anyhow::anyhow;
 use klog_base::TopicId;
-use klog_config::{BrokerConfig, Listener, SecurityProtocol};
+use klog_config::{BrokerConfig, Entry, Listener, SecurityProtocol};
 use klog_os::Os;
 
+use super::error::LayoutError;
 use super::folder::{Addresses, CONTROLLER, HOST};
-use crate::cmd::serve::args::Args;
-use crate::cmd::serve::settings;
-use crate::exit::Hint as _;
 
 /// The name of the listener for other brokers.
 pub const BROKERS: &str = "BROKERS";
@@ -18,7 +14,7 @@ pub const BROKERS: &str = "BROKERS";
 const USER: &str = "klog-nodes";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
-/// With these, `--set` concerns the security of the whole cluster.
+/// These keys concern the security of the whole cluster.
 const OF_ALL: [&str; 3] = ["authorizer.class.name", "listener.security.protocol.map", "listeners"];
 /// Settings of a single node.
 const OF_ONE: [&str; 9] = [
@@ -33,7 +29,8 @@ const OF_ONE: [&str; 9] = [
     "super.users",
 ];
 
-pub struct Shared {
+/// The settings that the nodes of a cluster have in common.
+pub struct SharedSettings {
     config: BrokerConfig,
     entries: Vec<(String, String)>,
     /// The listener of the first node for clients.
@@ -42,50 +39,47 @@ pub struct Shared {
     password: String,
 }
 
-impl Shared {
-    /// `None` if the nodes need no settings but their own.
+impl SharedSettings {
+    /// Whether a key needs shared settings: a node cannot simply add it to its own.
+    pub fn is_required_by(key: &str) -> bool {
+        OF_ALL.contains(&key)
+    }
+
+    /// `config` is the result of loading `entries`.
     ///
     /// # Errors
-    /// The settings are not valid, or name several listeners for clients.
-    pub fn load(args: &Args) -> anyhow::Result<Option<Shared>> {
-        let concerns_all = |(key, _): &(String, String)| OF_ALL.contains(&&**key);
-        if args.config.is_none() && !args.from_env && !args.set.iter().any(concerns_all) {
-            return Ok(None);
-        }
-        let config = settings::load(args, Vec::new())?.config;
+    /// The settings have several listeners for clients.
+    pub fn new(config: BrokerConfig, entries: Vec<Entry>) -> Result<SharedSettings, LayoutError> {
         let mut clients = config.listeners.clone();
         if clients.len() > 1 {
             clients.retain(|it| Some(&it.name) != config.inter_broker_listener.as_ref());
         }
         let [client] = &*clients else {
-            return Err(anyhow!(
-                "--cluster needs one listener for clients, but listeners has several"
-            ))
-            .hint("the nodes add their own listeners for each other");
+            return Err(LayoutError::SeveralListeners);
         };
         let protocol = config.protocol_of(client).unwrap_or(SecurityProtocol::Plaintext);
-        let entries = settings::entries(args)?.into_iter().map(|entry| (entry.key, entry.value));
-        Ok(Some(Shared {
+        let entries = entries.into_iter().map(|entry| (entry.key, entry.value));
+        Ok(SharedSettings {
             entries: entries.filter(|(key, _)| !OF_ONE.contains(&&**key)).collect(),
             clients: client.clone(),
             protocol,
             password: TopicId(Os::real().random_id()).to_string(),
             config,
-        }))
+        })
     }
 
     /// The port of the first node.
-    pub fn port(&self) -> u16 {
+    pub(super) fn port(&self) -> u16 {
         self.clients.port
     }
 
     /// The settings of the user.
-    pub fn settings(&self) -> impl Iterator<Item = (&str, String)> {
+    pub(super) fn settings(&self) -> impl Iterator<Item = (&str, String)> {
         self.entries.iter().map(|(key, value)| (&**key, value.clone()))
     }
 
     /// The settings that make a node reachable for clients and for the others.
-    pub fn listeners(&self, own: &Addresses) -> Vec<(&'static str, String)> {
+    pub(super) fn listeners(&self, own: &Addresses) -> Vec<(&'static str, String)> {
         let port = own.clients.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
         let port: u16 = port.unwrap_or(self.clients.port);
         let between = format!("{BROKERS}://{},{CONTROLLER}://{}", own.brokers, own.controllers);
@@ -133,7 +127,7 @@ impl Shared {
     }
 
     /// The properties of a client that administers the cluster.
-    pub fn admin_properties(&self, nodes: &[Addresses]) -> String {
+    pub(super) fn admin_properties(&self, nodes: &[Addresses]) -> String {
         let servers: Vec<&str> = nodes.iter().map(|own| &*own.brokers).collect();
         format!(
             "# For --command-config. Works on this machine ({HOST}), until the next start of the cluster.\n\

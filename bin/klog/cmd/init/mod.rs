@@ -14,7 +14,6 @@ use serde::Serialize;
 
 use self::authority::Authority;
 use self::texts::{Layout, Node};
-use super::serve::peers;
 use crate::admin_args::Change;
 use crate::exit::{Hint as _, usage};
 use crate::output::{ListFormat, Row, Rows, note};
@@ -40,7 +39,7 @@ pub struct Args {
         required = true,
         value_name = "HOST[:PORT],…",
         value_delimiter = ',',
-        value_parser = |text: &str| peers::peer(text.trim())
+        value_parser = |text: &str| values::server(&klog_joining::with_default_port(text.trim()))
     )]
     peers: Vec<String>,
 

@@ -78,7 +78,7 @@ pub struct Args {
         long,
         value_name = "HOST[:PORT],…",
         value_delimiter = ',',
-        value_parser = super::peers::peer,
+        value_parser = |text: &str| values::server(&klog_joining::with_default_port(text)),
         conflicts_with_all = ["join", "controller_listen"]
     )]
     pub peers: Vec<String>,

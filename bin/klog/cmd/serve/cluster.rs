@@ -1,28 +1,44 @@
 //! `klog serve --cluster N`: a cluster of nodes on this machine. Each node is a process of its own, with
 //! a configuration file and a data directory that also work without this command.
 
-mod folder;
 mod node;
-mod shared;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
+use klog_base::quoted;
+use klog_joining::local::{self, LayoutError, SharedSettings};
 use tokio::sync::{mpsc, watch};
 
 use super::args::Args;
+use super::hints::CONTROLLER_PORT;
 use super::ready;
 use super::settings::{self, REGISTRY_KEY};
-use crate::exit::{Ended, Hint as _};
+use crate::exit::{Ended, Hint as _, advise};
 use crate::logging::LogArgs;
 use crate::signals::Signals;
 
 use node::{Event, Node};
-use shared::Shared;
-
-pub use folder::refuse_cluster;
 
 const DATA: &str = "klog-cluster";
+
+/// Refuses the folder of a cluster for a single node.
+///
+/// # Errors
+/// `data` is such a folder.
+pub fn refuse_cluster(data: &Path) -> anyhow::Result<()> {
+    local::refuse_cluster(data).map_err(explain)
+}
+
+/// `None` if the nodes need no settings but their own.
+fn shared_settings(args: &Args) -> anyhow::Result<Option<SharedSettings>> {
+    let concerns_all = args.set.iter().any(|(key, _)| SharedSettings::is_required_by(key));
+    if args.config.is_none() && !args.from_env && !concerns_all {
+        return Ok(None);
+    }
+    let config = settings::load(args, Vec::new())?.config;
+    SharedSettings::new(config, settings::entries(args)?).map(Some).map_err(explain)
+}
 
 /// The host and port of the first node's schema registry. The nodes report an invalid address.
 fn first_registry(args: &Args) -> anyhow::Result<Option<(String, u16)>> {
@@ -41,9 +57,10 @@ fn first_registry(args: &Args) -> anyhow::Result<Option<(String, u16)>> {
 pub async fn run(args: &Args, log: &LogArgs, count: u16) -> anyhow::Result<()> {
     let mut signals = Signals::install()?;
     let data = args.data_dir.clone().unwrap_or_else(|| PathBuf::from(DATA));
-    let shared = Shared::load(args)?;
+    let shared = shared_settings(args)?;
     let registry = first_registry(args)?;
-    let addresses = folder::prepare(&data, count, args.base_port, shared.as_ref())?;
+    let addresses =
+        local::prepare(&data, count, args.base_port, shared.as_ref()).map_err(explain)?;
     let program = std::env::current_exe().context("cannot find the program of klog")?;
     let (events, mut news) = mpsc::unbounded_channel();
     let (stop, stopping) = watch::channel(false);
@@ -93,7 +110,7 @@ pub async fn run(args: &Args, log: &LogArgs, count: u16) -> anyhow::Result<()> {
     while nodes.join_next().await.is_some() {}
     match ended {
         Ok(_) => Ok(()),
-        Err(id) => Err(anyhow::anyhow!("node {id} of the cluster has not started"))
+        Err(id) => Err(anyhow!("node {id} of the cluster has not started"))
             .hint("its own message is above"),
     }
 }
@@ -101,4 +118,42 @@ pub async fn run(args: &Args, log: &LogArgs, count: u16) -> anyhow::Result<()> {
 fn log_options(log: &LogArgs) -> Vec<&'static str> {
     let quiet = log.quiet.then_some("--quiet");
     std::iter::repeat_n("--verbose", log.verbose.into()).chain(quiet).collect()
+}
+
+fn explain(error: LayoutError) -> anyhow::Error {
+    let Some(hint) = hint(&error) else { return error.into() };
+    match error {
+        LayoutError::SeveralListeners => advise(
+            anyhow!("--cluster needs one listener for clients, but listeners has several"),
+            hint,
+        ),
+        error => advise(error, hint),
+    }
+}
+
+fn hint(error: &LayoutError) -> Option<String> {
+    use LayoutError as E;
+    let resume = |folder: &Path, nodes| {
+        format!("klog serve --cluster {nodes} --data-dir {}", quoted(folder))
+    };
+    Some(match error {
+        E::HoldsCluster { folder, nodes } => resume(folder, nodes),
+        E::HoldsSingleNode { folder } => format!("klog serve --data-dir {}", quoted(folder)),
+        E::OtherSize { folder, nodes } => {
+            format!("{}; further nodes join it with klog serve --join", resume(folder, nodes))
+        }
+        E::OtherPorts { folder } => {
+            let file = local::config_file(folder, 1);
+            format!("leave --base-port out; {} and its neighbours have the ports", file.display())
+        }
+        E::SeveralListeners => "the nodes add their own listeners for each other".into(),
+        E::NoControllerPort(_) => CONTROLLER_PORT.into(),
+        E::Create { source, .. } => return hint(source),
+        E::NoControllerListener { .. }
+        | E::Read { .. }
+        | E::Write { .. }
+        | E::PortsExhausted
+        | E::Bind(_)
+        | E::Format(_) => return None,
+    })
 }

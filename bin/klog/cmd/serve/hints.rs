@@ -14,6 +14,7 @@ use super::takeover;
 use crate::exit::advise;
 
 pub const OTHER_CLUSTER: &str = "select an empty --data-dir to join that cluster; `klog consume | klog produce` copies topics there";
+pub const CONTROLLER_PORT: &str = "--controller-listen HOST:PORT selects one";
 
 pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
     let is_taken = |error: &BindError| error.source.kind() == ErrorKind::AddrInUse;

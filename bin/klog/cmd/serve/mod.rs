@@ -5,7 +5,6 @@ mod cluster;
 mod environment;
 mod hints;
 mod neighbours;
-pub mod peers;
 mod ready;
 mod settings;
 mod takeover;
@@ -49,7 +48,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 fn run_node(
     args: &Args,
-    of_cluster: neighbours::Settings,
+    of_cluster: klog_joining::Settings,
     loggers: Loggers,
     runtime: &tokio::runtime::Runtime,
 ) -> anyhow::Result<()> {

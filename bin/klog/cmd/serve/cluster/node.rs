@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use klog_joining::local::{config_file, log_dir};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, ChildStderr, Command};
 use tokio::sync::{mpsc, watch};
 
-use super::folder;
 use crate::output::Stdout;
 
 /// The pause before a node is started again.
@@ -65,10 +65,8 @@ impl Node {
 
     fn start(&self) -> std::io::Result<Child> {
         let mut command = Command::new(&self.program);
-        command
-            .args(["serve", "--supervised", "--config"])
-            .arg(folder::config(&self.data, self.id));
-        command.arg("--data-dir").arg(folder::log_dir(&self.data, self.id));
+        command.args(["serve", "--supervised", "--config"]).arg(config_file(&self.data, self.id));
+        command.arg("--data-dir").arg(log_dir(&self.data, self.id));
         for (key, value) in &self.settings {
             command.arg("--set").arg(format!("{key}={value}"));
         }
