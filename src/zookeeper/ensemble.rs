@@ -16,6 +16,12 @@ impl Ensemble {
     pub fn address(&self) -> &str {
         &self.0
     }
+
+    /// The chroot is empty, or begins with a slash.
+    #[cfg(feature = "zookeeper")]
+    pub(super) fn servers_and_chroot(&self) -> (&str, &str) {
+        self.0.split_at(self.0.find('/').unwrap_or(self.0.len()))
+    }
 }
 
 /// The reason why a cluster cannot be read from ZooKeeper.
@@ -30,7 +36,7 @@ pub enum ZooKeeperError {
     NotBuilt,
     #[cfg(feature = "zookeeper")]
     #[error("cannot read {path} in ZooKeeper")]
-    Read { path: String, source: zookeeper_client::Error },
+    Read { path: String, source: super::CallError },
     #[error(transparent)]
     Invalid(#[from] InvalidZnode),
 }

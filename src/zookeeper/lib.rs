@@ -4,6 +4,8 @@
 //!
 //! Without the cargo feature `zookeeper`, nothing connects to ZooKeeper.
 
+#[cfg(feature = "zookeeper")]
+mod client;
 mod configs;
 mod ensemble;
 mod old_cluster;
@@ -16,6 +18,8 @@ mod users;
 #[cfg(feature = "zookeeper")]
 mod znodes;
 
+#[cfg(feature = "zookeeper")]
+pub use client::CallError;
 pub use ensemble::{Ensemble, ZooKeeperError};
 pub use old_cluster::{InvalidZnode, OldCluster, Znode, Znodes};
 #[cfg(feature = "zookeeper")]

@@ -5,10 +5,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zookeeper_client::{Acls, Client, CreateMode, CreateOptions, Error, SessionState};
-
-use super::Ensemble;
-use super::znodes;
+use super::client::CreateMode::{Ephemeral, Persistent};
+use super::client::{CallError, Patience, ZooKeeperClient};
+use super::{Ensemble, Znode, znodes};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{Image, Topic};
 
@@ -19,9 +18,6 @@ const WRITES: usize = 500;
 const CLUSTER_ID: &str = "/cluster/id";
 const CONTROLLER: &str = "/controller";
 const CONTROLLER_EPOCH: &str = "/controller_epoch";
-
-const PERSISTENT: CreateOptions<'static> = CreateMode::Persistent.with_acls(Acls::anyone_all());
-const EPHEMERAL: CreateOptions<'static> = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
 
 /// The reason why a node does not update ZooKeeper.
 #[derive(Debug, thiserror::Error)]
@@ -35,13 +31,13 @@ pub enum ProjectionError {
     )]
     Unnamed { own: String },
     #[error(transparent)]
-    ZooKeeper(#[from] Error),
+    ZooKeeper(#[from] CallError),
 }
 
 /// A node's session with ZooKeeper.
 #[derive(Debug)]
 pub struct Projection {
-    client: Client,
+    client: ZooKeeperClient,
     /// While this node is the active controller.
     written: Option<Written>,
 }
@@ -69,15 +65,8 @@ impl Projection {
         ensemble: &Ensemble,
         cluster_id: &str,
     ) -> Result<Projection, ProjectionError> {
-        let (servers, chroot) = match ensemble.address().split_once('/') {
-            Some((servers, chroot)) => (servers, format!("/{chroot}")),
-            None => (ensemble.address(), String::new()),
-        };
-        let mut client = Client::connector().with_session_timeout(SESSION).connect(servers).await?;
-        if !chroot.is_empty() {
-            client.mkdir(&chroot, &PERSISTENT).await?;
-            client = client.chroot(chroot).map_err(|_| Error::BadArguments(&"chroot"))?;
-        }
+        let client = ZooKeeperClient::connect(ensemble, SESSION, Patience::SessionTimeout).await?;
+        client.create_chroot().await?;
         let this = Projection { client, written: None };
         this.claim_tree(cluster_id).await?;
         Ok(this)
@@ -87,21 +76,21 @@ impl Projection {
     async fn claim_tree(&self, cluster_id: &str) -> Result<(), ProjectionError> {
         if self.owner().await?.is_none() {
             for path in ["/brokers/ids", "/brokers/topics"] {
-                match self.client.list_children(path).await {
+                match self.client.get_children(path).await {
                     // Another node of this cluster may have been quicker.
                     Ok(names) if !names.is_empty() && self.owner().await?.is_none() => {
                         return Err(ProjectionError::Unnamed {
                             own: znodes::cluster_id(cluster_id),
                         });
                     }
-                    Ok(_) | Err(Error::NoNode) => {}
+                    Ok(_) | Err(CallError::NoNode) => {}
                     Err(error) => return Err(error.into()),
                 }
             }
-            self.client.mkdir("/cluster", &PERSISTENT).await?;
+            self.client.create_with_parents("/cluster").await?;
             let own = znodes::cluster_id(cluster_id);
-            match self.client.create(CLUSTER_ID, own.as_bytes(), &PERSISTENT).await {
-                Ok(_) | Err(Error::NodeExists) => {}
+            match self.client.create(CLUSTER_ID, own.as_bytes(), Persistent).await {
+                Ok(()) | Err(CallError::NodeExists) => {}
                 Err(error) => return Err(error.into()),
             }
         }
@@ -112,37 +101,29 @@ impl Projection {
     }
 
     /// The id of the cluster that uses the tree.
-    async fn owner(&self) -> Result<Option<String>, Error> {
+    async fn owner(&self) -> Result<Option<String>, CallError> {
         match self.client.get_data(CLUSTER_ID).await {
-            Ok((data, _)) => {
+            Ok(Znode { data, .. }) => {
                 let json: serde_json::Value = serde_json::from_slice(&data).unwrap_or_default();
                 Ok(Some(json["id"].as_str().unwrap_or_default().to_owned()))
             }
-            Err(Error::NoNode) => Ok(None),
+            Err(CallError::NoNode) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
     /// Waits until the session ends.
     pub async fn ended(&self) {
-        let mut states = self.client.state_watcher();
-        // The session may have ended before the watcher began.
-        let mut state = self.client.state();
-        while !matches!(
-            state,
-            SessionState::Expired | SessionState::Closed | SessionState::AuthFailed
-        ) {
-            state = states.changed().await;
-        }
+        self.client.ended().await;
     }
 
     /// Shows a broker as long as this session lasts.
     ///
     /// # Errors
     /// The session has ended, or ZooKeeper refuses the znode.
-    pub async fn show_broker(&self, id: i32, image: &Image, now_ms: i64) -> Result<(), Error> {
+    pub async fn show_broker(&self, id: i32, image: &Image, now_ms: i64) -> Result<(), CallError> {
         let Some(broker) = image.broker(id) else { return Ok(()) };
-        self.client.mkdir("/brokers/ids", &PERSISTENT).await?;
+        self.client.create_with_parents("/brokers/ids").await?;
         self.claim(&format!("/brokers/ids/{id}"), &znodes::broker(broker, now_ms)).await
     }
 
@@ -155,23 +136,23 @@ impl Projection {
         id: i32,
         is_active: bool,
         now_ms: i64,
-    ) -> Result<(), Error> {
+    ) -> Result<(), CallError> {
         if is_active == self.written.is_some() {
             return Ok(());
         }
         if self.written.take().is_some() {
-            return match self.client.delete(CONTROLLER, None).await {
-                Ok(()) | Err(Error::NoNode) => Ok(()),
+            return match self.client.delete(CONTROLLER).await {
+                Ok(()) | Err(CallError::NoNode) => Ok(()),
                 Err(error) => Err(error),
             };
         }
         self.claim(CONTROLLER, &znodes::controller(id, now_ms)).await?;
         let controller_epoch = match self.client.get_data(CONTROLLER_EPOCH).await {
-            Ok((data, _)) => {
+            Ok(Znode { data, .. }) => {
                 let epoch: i32 = String::from_utf8_lossy(&data).trim().parse().unwrap_or_default();
                 epoch.saturating_add(1)
             }
-            Err(Error::NoNode) => 1,
+            Err(CallError::NoNode) => 1,
             Err(error) => return Err(error),
         };
         let (path, data) = (CONTROLLER_EPOCH.to_owned(), controller_epoch.to_string());
@@ -184,7 +165,7 @@ impl Projection {
     ///
     /// # Errors
     /// As [`Self::show_broker`].
-    pub async fn write(&mut self, image: &Arc<Image>) -> Result<(), Error> {
+    pub async fn write(&mut self, image: &Arc<Image>) -> Result<(), CallError> {
         let Some(written) = &self.written else { return Ok(()) };
         let before = written.image.clone();
         let epoch = written.controller_epoch;
@@ -192,9 +173,9 @@ impl Projection {
         let mut deleted: BTreeSet<String> =
             changes.deleted.iter().map(|topic| topic.name.to_string()).collect();
         if *before == Image::default() {
-            self.client.mkdir("/brokers/topics", &PERSISTENT).await?;
-            self.client.mkdir("/config/topics", &PERSISTENT).await?;
-            deleted.extend(self.client.list_children("/brokers/topics").await?);
+            self.client.create_with_parents("/brokers/topics").await?;
+            self.client.create_with_parents("/config/topics").await?;
+            deleted.extend(self.client.get_children("/brokers/topics").await?);
             deleted.retain(|name| image.topic(name).is_none());
         }
         for name in &deleted {
@@ -213,12 +194,12 @@ impl Projection {
     }
 
     /// Creates a znode that lasts as long as this session. One from an earlier session is replaced.
-    async fn claim(&self, path: &str, data: &str) -> Result<(), Error> {
+    async fn claim(&self, path: &str, data: &str) -> Result<(), CallError> {
         loop {
-            match self.client.create(path, data.as_bytes(), &EPHEMERAL).await {
-                Ok(_) => return Ok(()),
-                Err(Error::NodeExists) => match self.client.delete(path, None).await {
-                    Ok(()) | Err(Error::NoNode) => {}
+            match self.client.create(path, data.as_bytes(), Ephemeral).await {
+                Ok(()) => return Ok(()),
+                Err(CallError::NodeExists) => match self.client.delete(path).await {
+                    Ok(()) | Err(CallError::NoNode) => {}
                     Err(error) => return Err(error),
                 },
                 Err(error) => return Err(error),
@@ -226,29 +207,28 @@ impl Projection {
         }
     }
 
-    async fn write_all(&self, writes: Vec<Write>) -> Result<(), Error> {
+    async fn write_all(&self, writes: Vec<Write>) -> Result<(), CallError> {
         for some in writes.chunks(WRITES) {
             // Each request is sent when its future is made, and ZooKeeper keeps their order.
-            let set =
-                |write: &Write| self.client.set_data(&write.path, write.data.as_bytes(), None);
+            let set = |write: &Write| self.client.set_data(&write.path, write.data.as_bytes());
             let sent: Vec<_> = some.iter().map(set).collect();
             let mut missing = Vec::new();
             for (write, answer) in some.iter().zip(sent) {
                 match answer.await {
-                    Ok(_) => {}
-                    Err(Error::NoNode) => missing.push(write),
+                    Ok(()) => {}
+                    Err(CallError::NoNode) => missing.push(write),
                     Err(error) => return Err(error),
                 }
             }
             let mut created = Vec::new();
             for write in missing {
                 let parents = write.parents.iter();
-                created.extend(parents.map(|path| self.client.create(path, b"", &PERSISTENT)));
-                created.push(self.client.create(&write.path, write.data.as_bytes(), &PERSISTENT));
+                created.extend(parents.map(|path| self.client.create(path, b"", Persistent)));
+                created.push(self.client.create(&write.path, write.data.as_bytes(), Persistent));
             }
             for answer in created {
                 match answer.await {
-                    Ok(_) | Err(Error::NodeExists) => {}
+                    Ok(()) | Err(CallError::NodeExists) => {}
                     Err(error) => return Err(error),
                 }
             }
@@ -257,11 +237,11 @@ impl Projection {
     }
 
     /// Deletes the znodes of a topic.
-    async fn delete(&self, topic: &str) -> Result<(), Error> {
+    async fn delete(&self, topic: &str) -> Result<(), CallError> {
         let partitions = format!("/brokers/topics/{topic}/partitions");
-        let numbers = match self.client.list_children(&partitions).await {
+        let numbers = match self.client.get_children(&partitions).await {
             Ok(numbers) => numbers,
-            Err(Error::NoNode) => Vec::new(),
+            Err(CallError::NoNode) => Vec::new(),
             Err(error) => return Err(error),
         };
         let mut paths = Vec::new();
@@ -272,8 +252,8 @@ impl Projection {
         paths.extend([partitions, format!("/brokers/topics/{topic}")]);
         paths.push(format!("/config/topics/{topic}"));
         for path in paths {
-            match self.client.delete(&path, None).await {
-                Ok(()) | Err(Error::NoNode) => {}
+            match self.client.delete(&path).await {
+                Ok(()) | Err(CallError::NoNode) => {}
                 Err(error) => return Err(error),
             }
         }

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use zookeeper_client::{Client, Error};
-
-use super::old_cluster::{OldCluster, Znode, Znodes};
+use super::client::{CallError, Patience, ZooKeeperClient};
+use super::old_cluster::{OldCluster, Znodes};
 use super::{Ensemble, ZooKeeperError};
 use klog_base::TopicId;
 
@@ -32,11 +31,8 @@ pub async fn read(
     ensemble: &Ensemble,
     new_id: impl FnMut() -> TopicId,
 ) -> Result<OldCluster, ZooKeeperError> {
-    let unreachable = || ZooKeeperError::Unreachable(ensemble.address().to_owned());
-    // No read-only session: a server that is cut off from its quorum may have old ACLs.
-    let connector = Client::connector().with_session_timeout(SESSION).with_fail_eagerly();
-    let connected = tokio::time::timeout(SESSION, connector.connect(ensemble.address())).await;
-    let client = connected.map_err(|_| unreachable())?.map_err(|_| unreachable())?;
+    let client = ZooKeeperClient::connect(ensemble, SESSION, Patience::OneRound).await;
+    let client = client.map_err(|_| ZooKeeperError::Unreachable(ensemble.address().to_owned()))?;
     let mut znodes = Znodes::default();
     let mut level: Vec<String> = ROOTS.map(str::to_owned).to_vec();
     level.push(PRODUCER_IDS.to_owned());
@@ -48,9 +44,9 @@ pub async fn read(
         level = below;
     }
     if !znodes.contains("/cluster/id") {
-        let (address, chroot) =
-            ensemble.address().split_once('/').unwrap_or((ensemble.address(), ""));
-        let (address, chroot) = (address.to_owned(), format!("/{chroot}"));
+        let (address, chroot) = ensemble.servers_and_chroot();
+        let chroot = if chroot.is_empty() { "/" } else { chroot };
+        let (address, chroot) = (address.to_owned(), chroot.to_owned());
         return Err(ZooKeeperError::NoCluster { address, chroot });
     }
     Ok(OldCluster::new(&znodes, new_id)?)
@@ -58,7 +54,7 @@ pub async fn read(
 
 /// Reads these znodes, and returns the paths of their children.
 async fn read_some(
-    client: &Client,
+    client: &ZooKeeperClient,
     paths: &[String],
     znodes: &mut Znodes,
 ) -> Result<Vec<String>, ZooKeeperError> {
@@ -68,23 +64,23 @@ async fn read_some(
     let mut below = Vec::new();
     for (path, (data, children)) in paths.iter().zip(requests) {
         let failed = |source| ZooKeeperError::Read { path: path.clone(), source };
-        let (data, stat) = match data.await {
+        let znode = match data.await {
             Ok(found) => found,
-            Err(Error::NoNode) => continue,
-            Err(Error::NoAuth) if path.starts_with("/kafka-acl") => {
-                return Err(failed(Error::NoAuth));
+            Err(CallError::NoNode) => continue,
+            Err(CallError::NoAuth) if path.starts_with("/kafka-acl") => {
+                return Err(failed(CallError::NoAuth));
             }
             // Kafka hides passwords from other clients.
-            Err(Error::NoAuth) => {
+            Err(CallError::NoAuth) => {
                 znodes.hidden.push(path.clone());
                 continue;
             }
             Err(error) => return Err(failed(error)),
         };
-        znodes.insert(path, Znode { data, version: stat.version });
+        znodes.insert(path, znode);
         match children.await {
-            Ok((names, _)) => below.extend(names.iter().map(|name| format!("{path}/{name}"))),
-            Err(Error::NoNode) => {}
+            Ok(names) => below.extend(names.iter().map(|name| format!("{path}/{name}"))),
+            Err(CallError::NoNode) => {}
             Err(error) => return Err(failed(error)),
         }
     }

@@ -7,9 +7,7 @@ use serde::Deserialize;
 
 use super::configs::{add_quotas, configs_in, decoded};
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
-use klog_auth::{
-    Operation, PatternType, Permission, ResourceType, SaslMechanism, ScramCredential,
-};
+use klog_auth::{Operation, PatternType, Permission, ResourceType, SaslMechanism, ScramCredential};
 use klog_base::TopicId;
 use klog_meta::records::security::AccessControlEntryRecord;
 use klog_meta::scram_record;
