@@ -37,17 +37,28 @@ pub struct Guid(pub [u8; 16]);
 
 impl fmt::Display for Guid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        apache_avro::Uuid::from_bytes(self.0).fmt(f)
+        for (at, byte) in self.0.iter().enumerate() {
+            let hyphen = if matches!(at, 4 | 6 | 8 | 10) { "-" } else { "" };
+            write!(f, "{hyphen}{byte:02x}")?;
+        }
+        Ok(())
     }
 }
 
 impl FromStr for Guid {
     type Err = Mismatch;
 
+    /// Also accepts the 32 digits alone, braces, and the prefix `urn:uuid:`.
     fn from_str(text: &str) -> Result<Guid, Mismatch> {
-        let uuid = apache_avro::Uuid::try_parse(text);
-        uuid.map(|uuid| Guid(uuid.into_bytes()))
-            .map_err(|_| Mismatch::new(format!("{text:?} is not a UUID")))
+        let braced = || text.strip_prefix('{')?.strip_suffix('}');
+        let groups = text.strip_prefix("urn:uuid:").or_else(braced).unwrap_or(text);
+        let is_grouped = groups.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+        let digits = if is_grouped { &groups.replace('-', "") } else { text };
+        let is_hex = digits.len() == 32 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match u128::from_str_radix(digits, 16) {
+            Ok(number) if is_hex => Ok(Guid(number.to_be_bytes())),
+            _ => Err(Mismatch::new(format!("{text:?} is not a UUID"))),
+        }
     }
 }
 
@@ -144,5 +155,24 @@ mod tests {
         assert_eq!(split_prefix(b"hello"), None);
         assert_eq!(split_prefix(&7i64.to_be_bytes()), None);
         assert_eq!(split_prefix(&[0, 0, 0, 1]), None);
+    }
+
+    #[test]
+    fn guid_has_several_spellings() {
+        let text = "00112233-4455-6677-8899-aabbccddeeff";
+        let digits = text.replace('-', "");
+        for same in
+            [&text.to_uppercase(), &digits, &format!("{{{text}}}"), &format!("urn:uuid:{text}")]
+        {
+            assert_eq!(same.parse::<Guid>().expect(same).to_string(), text);
+        }
+        for wrong in [
+            &text[1..],
+            &text.replacen('-', "", 1),
+            &digits.replacen('0', "+", 1),
+            &format!("{{{digits}}}"),
+        ] {
+            assert!(wrong.parse::<Guid>().is_err(), "{wrong}");
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Avro. apache-avro parses and checks a schema; [`types`] flattens the result into a table.
+//! Avro. [`parse`] checks a schema and flattens it into a table of [`types`].
 //! The codecs walk that table between bytes and JSON text, without a tree of values in between.
 
 mod canonical;
@@ -6,6 +6,7 @@ mod compatibility;
 mod decode;
 mod encode;
 mod logical;
+mod parse;
 #[cfg(test)]
 mod tests;
 mod types;
@@ -21,11 +22,13 @@ pub struct AvroSchema {
 
 impl AvroSchema {
     pub fn parse(text: &str, imports: &[Import]) -> Result<AvroSchema, InvalidSchema> {
-        let imports = imports.iter().map(|import| schema_value(Format::Avro, &import.text));
-        let imports = imports.collect::<Result<_, _>>()?;
+        let mut values = Vec::new();
+        for import in imports {
+            values.push((import.name.as_str(), schema_value(Format::Avro, &import.text)?));
+        }
         let own = schema_value(Format::Avro, text)?;
         let canonical = canonical::text(&own);
-        Ok(AvroSchema { types: Types::parse(imports, own)?, canonical })
+        Ok(AvroSchema { types: parse::types(&values, &own)?, canonical })
     }
 
     pub fn canonical(&self) -> &str {

@@ -149,3 +149,93 @@ fn imports_define_names() {
     assert_eq!(decoded(&schema, b"\x02\x02").as_deref(), Ok(r#"{"int":1}"#));
     assert!(Schema::parse(Format::Avro, r#"["null","P"]"#, &[]).is_err());
 }
+
+fn record(fields: &str) -> String {
+    format!(r#"{{"type":"record","name":"x.R","fields":[{fields}]}}"#)
+}
+
+fn field(of: &str) -> String {
+    record(&format!(r#"{{"name":"a","type":{of}}}"#))
+}
+
+fn enumeration(more: &str) -> String {
+    format!(r#"{{"type":"enum","name":"E",{more}}}"#)
+}
+
+#[test]
+fn refusal_names_the_fault_and_its_place() {
+    let (plain, other) = (enumeration(r#""symbols":["A"]"#), enumeration(r#""symbols":["B"]"#));
+    let cases: &[(&str, &str)] = &[
+        ("1", "a type is a string, an object or an array, not 1"),
+        (&field("{}"), r#"field x.R.a: an object lacks "type""#),
+        (&field(r#""array""#), r#"field x.R.a: "array" needs an object of its own"#),
+        (&field(r#""bool""#), r#"field x.R.a: "bool" is no type; write "boolean""#),
+        (&field(r#"{"type":"map"}"#), r#"field x.R.a: a map lacks "values""#),
+        (&field(r#"["int",["long"]]"#), "field x.R.a: a union contains another union"),
+        (&field(r#"["R","x.R"]"#), "field x.R.a: a union contains x.R twice"),
+        (&field(&format!(r#"[{POINT},"P"]"#)), "field x.R.a: a union contains x.P twice"),
+        (&format!(r#"["int",{}]"#, logical("int", "date")), "a union contains int twice"),
+        (&field(&record("")), "field x.R.a: x.R is defined twice"),
+        (&format!("[{plain},{other}]"), "E is defined twice"),
+        (&record(r#"{"name":"a"}"#), r#"field x.R.a: the field lacks "type""#),
+        (&record(r#"{"name":"a","type":"int"},1"#), "field 2 of x.R has no name"),
+        (&record(r#"{"name":"a","type":"int"},{"name":"a"}"#), "field x.R.a: the record has two"),
+        (&record(r#"{"name":"1","type":"int"}"#), r#"field x.R.1: "1" is not a valid name"#),
+        (r#"{"type":"record","name":"R"}"#, r#"R needs an array as "fields""#),
+        (r#"{"type":"fixed","size":1}"#, "a fixed has no name"),
+        (r#"{"type":"fixed","name":"F","size":-1}"#, "F needs a number of bytes"),
+        (r#"{"type":"fixed","name":"F","namespace":"a-b"}"#, r#""a-b.F" is not a valid name"#),
+        (&enumeration(r#""symbols":["A","A"]"#), "E has the symbol A twice"),
+        (&enumeration(r#""symbols":["a b"]"#), r#""a b" is not a valid symbol of E"#),
+        (&enumeration(r#""symbols":[],"default":"A""#), r#"the default "A" is not a symbol of E"#),
+    ];
+    for (text, start) in cases {
+        match Schema::parse(Format::Avro, text, &[]).err() {
+            Some(InvalidSchema::Syntax { fault, .. }) if fault.starts_with(start) => {}
+            other => panic!("{text}: {other:?}"),
+        }
+    }
+    let import = Import { name: "other".into(), text: field("1") };
+    let error = Schema::parse(Format::Avro, "\"int\"", &[import]).err().expect("invalid");
+    assert!(error.to_string().contains("reference other: field x.R.a: "), "{error}");
+    let missing = Schema::parse(Format::Avro, &field(r#"["B","A"]"#), &[]).err();
+    assert_eq!(missing, Some(InvalidSchema::MissingImport { name: "x.B".into() }));
+    let long = Schema::parse(Format::Avro, &POINT.replace('P', &"P".repeat(501)), &[]).err();
+    assert_eq!(long, Some(InvalidSchema::LongName));
+}
+
+#[test]
+fn unusual_schemas_keep_their_meaning() {
+    let plain = enumeration(r#""symbols":["Ä"],"doc":1,"default":null"#);
+    let two = |a: &str, b: &str| {
+        record(&format!(r#"{{"name":"a","type":{a}}},{{"name":"b","type":{b}}}"#))
+    };
+    let global = r#"{"type":"fixed","name":"F","namespace":"","size":0}"#;
+    let cases: &[(&str, &[u8], &str)] = &[
+        (&two(r#"["string","E"]"#, &plain), b"\x02\0\0", r#"{"a":{"x.E":"Ä"},"b":"Ä"}"#),
+        (&two(&plain, &plain), b"\0\0", r#"{"a":"Ä","b":"Ä"}"#),
+        (&two(global, r#""F""#), b"", r#"{"a":"","b":""}"#),
+        (
+            &two(global, r#"{"type":".F","logicalType":"decimal","precision":1}"#),
+            b"",
+            r#"{"a":"","b":""}"#,
+        ),
+        (r#"{"type":{"type":"int"},"logicalType":"date"}"#, b"\0", r#""1970-01-01""#),
+        (r#"{"type":"int","logicalType":1}"#, b"\0", "0"),
+        (r#"{"type":"array","items":"int","logicalType":"date"}"#, b"\0", "[]"),
+        (r#"{"type":"bytes","logicalType":"decimal","precision":1,"scale":2}"#, b"\0", r#""""#),
+        (r#"{"type":"error","name":"R","aliases":1,"fields":[]}"#, b"", "{}"),
+    ];
+    for (text, bytes, json) in cases {
+        let schema = avro(text);
+        assert_eq!(decoded(&schema, bytes).as_deref(), Ok(*json), "{text}");
+        assert_eq!(decoded(&avro(&schema.canonical(false)), bytes).as_deref(), Ok(*json), "{text}");
+    }
+}
+
+#[test]
+fn imports_may_repeat_a_type_but_the_schema_may_not() {
+    let imports = ["a", "b"].map(|name| Import { name: name.into(), text: POINT.into() });
+    assert!(Schema::parse(Format::Avro, "\"P\"", &imports).is_ok());
+    assert!(Schema::parse(Format::Avro, POINT, &imports).is_err());
+}
