@@ -1,24 +1,25 @@
 //! Replays the fuzzing corpus: inputs with additional coverage, and inputs that once failed.
-//! `fuzz/run` searches for new ones.
+//! `fuzz/run` searches for new ones, and describes the files.
 
 mod targets;
 
 use std::fs;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use harness::checkout;
 
 fn replay(name: &str) {
     let (_, target) = targets::TARGETS.iter().find(|(known, _)| *known == name).expect("a target");
     target(&[]);
-    let folder = checkout::root().join("tests/ci/fuzz/corpus").join(name);
-    let mut inputs = 0;
-    for entry in fs::read_dir(&folder).expect("the corpus is there") {
-        let path = entry.expect("an entry").path();
-        println!("{}", path.display());
-        target(&fs::read(&path).expect("an input"));
-        inputs += 1;
+    let path = checkout::root().join(format!("tests/ci/fuzz/corpus/{name}.txt"));
+    let corpus = fs::read_to_string(&path).expect("the corpus is there");
+    assert!(!corpus.is_empty(), "{} is empty", path.display());
+    for (number, line) in (1..).zip(corpus.lines()) {
+        println!("{}:{number}", path.display());
+        let (input, _note) = line.split_once(' ').unwrap_or((line, ""));
+        target(&STANDARD.decode(input).expect("an input in base64"));
     }
-    assert!(inputs > 0, "{} is empty", folder.display());
 }
 
 /// Declares one test per target.

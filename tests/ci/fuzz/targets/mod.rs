@@ -15,7 +15,7 @@ mod tokens;
 
 pub type Target = fn(&[u8]);
 
-/// All targets; the names are also those of the corpus folders.
+/// All targets; the names are also those of the corpus files.
 pub const TARGETS: &[(&str, Target)] = &[
     ("requests", messages::request),
     ("responses", messages::response),
