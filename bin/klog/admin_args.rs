@@ -11,8 +11,8 @@ use crate::connect::{self, Properties};
 use crate::exit::{Ended, advise, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::ListFormat;
-use klog_base::{printable_message};
 use crate::signals::Signals;
+use klog_base::printable_message;
 
 /// Options of every subcommand.
 #[derive(clap::Args, Debug, Clone)]
@@ -52,7 +52,10 @@ pub fn run(log: &LogArgs, work: impl Future<Output = anyhow::Result<()>>) -> any
     run_boxed(log, Box::pin(work))
 }
 
-fn run_boxed(log: &LogArgs, work: Pin<Box<dyn Future<Output = anyhow::Result<()>> + '_>>) -> anyhow::Result<()> {
+fn run_boxed(
+    log: &LogArgs,
+    work: Pin<Box<dyn Future<Output = anyhow::Result<()>> + '_>>,
+) -> anyhow::Result<()> {
     logging::start(log);
     klog_client::runtime()?.block_on(async {
         let mut signals = Signals::install_for_command()?;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::builder::styling::{AnsiColor, Style};
 
 use crate::output::{close_stderr, message};
-use klog_base::{printable_message};
+use klog_base::printable_message;
 
 /// How a command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -19,7 +19,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{fmt, reload};
 
 use crate::output::{self, LogWriter};
-use klog_base::{printable};
+use klog_base::printable;
 
 /// Options of all commands.
 #[derive(Args, Debug, Clone)]

@@ -1,7 +1,7 @@
 //! The guards of requests. Each request has a [`Guarded`] implementation: from its row in the table
 //! of APIs, or beside its handler.
 
-pub use crate::authorization::*;
+pub use klog_node::authorization::*;
 
 use klog_node::Call;
 use klog_node::dispatch::Handler;

@@ -25,7 +25,9 @@ pub use ids::{
     BrokerId, LeaderEpoch, Millis, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId,
     TopicPartition,
 };
-pub use messages::{count, host_port, millis, quoted, repair_command, shortened, size, with_causes};
+pub use messages::{
+    count, host_port, millis, quoted, repair_command, shortened, size, with_causes,
+};
 pub use parallel::{in_parallel, threads_each};
 pub use printable::{printable, printable_message};
 pub use properties::{Property, parse_properties};

@@ -10,11 +10,11 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use klog_node::Node;
 use klog_base::{LeaderEpoch, TopicId, millis};
 use klog_config::{BrokerConfig, Topology};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{Command, ConfigResource, Image};
+use klog_node::Node;
 use klog_partition::Tiering;
 use klog_remote::catalog::{
     ClusterDocument, GroupOffset, TopicDocument, offset_copies, store_offsets, topic_folder,

@@ -9,11 +9,11 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use klog_api::APIS;
-use klog_node::{Authorizer, Served};
 use klog_auth::Principal;
 use klog_base::Cursor;
 use klog_config::BrokerConfig;
 use klog_net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
+use klog_node::{Authorizer, Served};
 use klog_os::{Chunk, Os};
 use klog_quorum::{CONTROLLERS, Heard};
 use klog_raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};

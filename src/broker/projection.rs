@@ -4,9 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klog_node::Node;
 use klog_base::with_causes;
 use klog_config::Topology;
+use klog_node::Node;
 use klog_quorum::ControllerStore;
 use klog_zookeeper::{Ensemble, Projection, ProjectionError};
 

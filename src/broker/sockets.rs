@@ -28,7 +28,9 @@ impl Sockets {
             let tls = |at: &Address| secured.iter().find(|it| it.name == at.name).map(|it| &it.tls);
             addresses
                 .iter()
-                .map(|at| Listener::bind(&at.name, &at.host, at.port, tls(at), config.backlog, &limits))
+                .map(|at| {
+                    Listener::bind(&at.name, &at.host, at.port, tls(at), config.backlog, &limits)
+                })
                 .collect()
         };
         let (clients, controllers) = (bind(&config.listeners)?, bind(&config.controller_sockets)?);

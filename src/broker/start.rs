@@ -15,13 +15,13 @@ use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
 use super::{background, catalog, stored_configs, takeover};
-use klog_node::Node;
 use klog_cluster::{self as cluster, Cluster, Registered};
 use klog_config::{BrokerConfig, Listener as Address, Topology};
 use klog_controller::Controller;
 use klog_coordinator::CoordinatorTopic;
 use klog_meta::METADATA_VERSION_FEATURE;
 use klog_net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
+use klog_node::Node;
 use klog_os::{Os, Tasks};
 use klog_partition::{Partitions, Replication, Storage, Tiering, dir_moves};
 use klog_quorum::{ControllerStore, MetadataStore};
@@ -125,7 +125,8 @@ impl Broker {
             };
         let Sockets { clients, controllers, addresses, secured, limits } = sockets;
         let server = Server::new((config, os), store, (sasl, secured), limits);
-        let node = Node::new(storage, server, klog_api::APIS, (cluster, controller), cluster_id, loggers);
+        let node =
+            Node::new(storage, server, klog_api::APIS, (cluster, controller), cluster_id, loggers);
         let (store, place) = own.unzip();
         let this = Broker { node: node.clone(), store, addresses, metrics };
         node.server.apply_limits();

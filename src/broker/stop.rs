@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::roles::blocking;
 use super::start::Broker;
-use klog_node::Node;
 use klog_log::StorageError;
 use klog_meta::{BrokerChange, ClusterCommand, Command};
+use klog_node::Node;
 use klog_partition::close;
 use klog_quorum::MetadataStore;
 

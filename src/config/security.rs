@@ -12,8 +12,8 @@ use super::prefix;
 use super::security_keys::security_key;
 use super::security_protocol::SecurityProtocol;
 use super::value::InvalidValue;
-use klog_base::Secret;
 use crate::Topology;
+use klog_base::Secret;
 
 /// Kafka reads this key only with the prefix of a mechanism.
 const JAAS: &str = "sasl.jaas.config";

@@ -4,13 +4,37 @@ use std::sync::Arc;
 use tokio::sync::oneshot;
 
 use super::*;
-use klog_base::LeaderEpoch;
+use klog_base::{LeaderEpoch, Millis, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_log::{FileCache, Log, LogDir};
+use klog_os::Os;
 use klog_partition::Partition;
-use klog_partition::local::tests::{append_one, open};
+use klog_record::{Batch, BatchBuilder, BatchOptions, Checked};
 use klog_replica::Assignment;
 
 /// A state that holds a parked request.
 type Parked = oneshot::Sender<()>;
+
+fn append_one(log: &mut Log) {
+    let mut batch = BatchBuilder::new(BatchOptions::default());
+    batch.append(1, None, Some(b"v"), []).unwrap();
+    let batch = Batch::new(batch.build().unwrap()).unwrap();
+    let checked = Checked { max_timestamp: Millis(1), decompressed_bytes: batch.size_in_bytes() };
+    log.append(&batch, &checked, LeaderEpoch::ZERO, Millis(1)).unwrap();
+}
+
+fn open(folder: &Path) -> Arc<Partition> {
+    let os = Os::real();
+    let files = Arc::new(FileCache::new(os.disk.clone(), 16));
+    let dir = Arc::new(LogDir::open(&os, folder, files).unwrap());
+    let id =
+        TopicPartition { topic: TopicName::new("t").unwrap(), partition: PartitionIndex::ZERO };
+    let config = Arc::default();
+    let (log, _) = dir.open_log(&id, TopicId([7; 16]), config).unwrap();
+    let partition = Partition::new(1, TopicId([7; 16]), log, dir);
+    let alone = Assignment { leader: 1, replicas: vec![1], isr: vec![1], ..Default::default() };
+    partition.assign(&alone, 0).unwrap();
+    Arc::new(partition)
+}
 
 fn assign(partition: &Partition, leader: i32, epoch: i32) {
     let assignment = Assignment {

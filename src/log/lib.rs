@@ -91,11 +91,11 @@ pub use segment_copy::{CopyError, SegmentCopy};
 pub use tiering::{BUCKET_MARK, Upload};
 pub use truncation_count::SeenTruncations;
 
+use dir::DirCheckpoints;
 use klog_base::Millis;
 use klog_base::{Offset, TopicPartition};
 use klog_config::TopicConfig;
 use klog_os::{Disk, Os};
-use dir::DirCheckpoints;
 use producer::{UnsettledMarkers, VerificationStates};
 use segment::Segment;
 use truncation_count::TruncationCount;

@@ -99,8 +99,8 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use klog_base::{Millis, PartitionIndex, TopicName};
     use crate::checkpoint_file::read_offsets;
+    use klog_base::{Millis, PartitionIndex, TopicName};
     use klog_os::sim::{Faults, SimOs};
 
     #[test]

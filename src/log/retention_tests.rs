@@ -2,11 +2,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::*;
-use klog_base::LeaderEpoch;
-use klog_config::TopicConfig;
 use crate::file_names::LEADER_EPOCH_CHECKPOINT;
 use crate::tests::{NOW, append, batch, config, partition};
 use crate::{Checkpoint, FileCache, RecoveryStart, read_epochs};
+use klog_base::LeaderEpoch;
+use klog_config::TopicConfig;
 use klog_os::sim::SimOs;
 use klog_os::{Clock, Os};
 use klog_record::Checked;

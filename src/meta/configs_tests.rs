@@ -1,7 +1,7 @@
 use super::*;
-use klog_base::TopicId;
 use crate::records::nodes::RegisterBrokerRecord;
 use crate::{Command, DirLoad, NewTopic};
+use klog_base::TopicId;
 
 fn image() -> Image {
     let mut image = Image::default();

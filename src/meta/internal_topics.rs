@@ -28,9 +28,9 @@ pub(super) fn spread(image: &Image, topics: &[(&'static str, usize)]) -> Vec<Met
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_base::TopicId;
     use crate::records::nodes::RegisterBrokerRecord;
     use crate::records::topics::{PartitionRecord, TopicRecord};
+    use klog_base::TopicId;
 
     const TOPIC: &str = "__consumer_offsets";
 

@@ -108,8 +108,8 @@ mod tests {
     /// Programs that know only AlterConfigs replace all configs at once.
     #[test]
     fn replaced_configs_keep_the_value() {
-        use klog_config::BrokerConfig;
         use crate::configs::{ConfigOp, alter_configs};
+        use klog_config::BrokerConfig;
         let (image, all) = (image(), ConfigScope::Broker(String::new()));
         let changes = [("log.retention.ms".to_owned(), ConfigOp::Set("5000000".into()))];
         let records = alter_configs(&image, &BrokerConfig::default(), &all, &changes, true);

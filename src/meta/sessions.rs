@@ -159,8 +159,8 @@ fn change(broker: &RegisterBrokerRecord, change: BrokerChange) -> ClusterCommand
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_base::TopicId;
     use crate::records::topics::{PartitionRecord, TopicRecord};
+    use klog_base::TopicId;
 
     /// Two live brokers; the first one leads a partition.
     fn image() -> Image {

@@ -59,10 +59,10 @@ impl Image {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_base::TopicId;
     use crate::records::cluster::ConfigRecord;
     use crate::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
     use crate::{ConfigResource, MetadataRecord};
+    use klog_base::TopicId;
 
     fn id(number: u16) -> TopicId {
         let mut id = [1; 16];

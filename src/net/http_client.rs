@@ -16,9 +16,9 @@ use tokio::io::Join;
 use tokio::net::TcpStream;
 
 use super::HttpUrl;
-use klog_base::{Secret, with_causes};
 use crate::stream::{ReadHalf, WriteHalf};
 use crate::{SecurityError, Stream, Tls};
+use klog_base::{Secret, with_causes};
 
 /// The time for the whole exchange.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -9,8 +9,8 @@ use bytestring::ByteString;
 
 use super::authorization::{Access, Checked, guard};
 use super::node::Node;
-use super::served::{Listeners, Served};
 use super::quirks;
+use super::served::{Listeners, Served};
 use klog_base::{Cursor, ErrorCode};
 use klog_meta::Image;
 use klog_server::reply::frame;

@@ -13,10 +13,10 @@ use klog_coordinator::{
     StateClient, TransactionCoordinator,
 };
 use klog_meta::{Command, NewTopic, effective_config, topic_defaults};
+use klog_net::Listener;
 use klog_partition::{RoleChange, Storage};
 use klog_quorum::SubmitError;
 use klog_replica::Transition;
-use klog_net::Listener;
 use klog_server::{Loggers, Server, serve_listener};
 use klog_telemetry::Telemetry;
 

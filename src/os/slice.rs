@@ -84,7 +84,6 @@ mod tests {
     use super::*;
     use crate::sim::evict;
     use crate::{OpenMode, Os};
-    use std::fs::File;
 
     #[test]
     fn uncached_range_is_detected_and_loaded() {

@@ -44,7 +44,10 @@ impl Tasks {
         }
     }
 
-    fn spawn_blocking(&self, work: Box<dyn FnOnce() + Send>) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+    fn spawn_blocking(
+        &self,
+        work: Box<dyn FnOnce() + Send>,
+    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         let task = self.running.spawn_blocking(work);
         Box::pin(async {
             if let Err(error) = task.await {

@@ -1,8 +1,8 @@
 use bytestring::ByteString;
 
 use super::*;
-use klog_base::TopicId;
 use crate::parked_fetches::ParkedFetches;
+use klog_base::TopicId;
 
 fn key(partition: i32) -> PartitionKey {
     PartitionKey { topic: ByteString::from_static("t"), topic_id: TopicId::ZERO, partition }

@@ -440,4 +440,4 @@ impl Partition {
 
 #[cfg(test)]
 #[path = "local_tests.rs"]
-pub mod tests;
+pub(crate) mod tests;

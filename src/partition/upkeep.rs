@@ -148,8 +148,8 @@ fn refill_reserves(storage: &Storage) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_config::TopicConfig;
     use crate::local::tests::{append_one, open};
+    use klog_config::TopicConfig;
 
     #[test]
     fn partition_is_listed_once_between_flushes() {

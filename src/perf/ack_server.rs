@@ -215,9 +215,9 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::{Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
     use klog_base::TopicName;
     use klog_client::{Client, ClientConfig, ProducerConfig};
-    use crate::{Payload, ProduceLoad, RunLength, SendRate, Summary, produce};
 
     #[tokio::test]
     async fn ack_server_acknowledges_all_records() {

@@ -63,7 +63,8 @@ pub async fn consume_shared(
     let first = |partition| (load.topic.clone(), partition, OffsetSpec::Earliest);
     let partitions = (0..load.partitions).map(first).collect();
     Admin::new(&clients[0]).begin_share_topics(group, partitions).await?;
-    let config = ShareConfig { max_records: load.consumer.max_poll_records, ..Default::default() };
+    let mut config = ShareConfig::default();
+    config.max_records = load.consumer.max_poll_records;
     let member = |client| {
         let topics = std::slice::from_ref(&load.topic);
         let member = Box::new(ShareConsumer::subscribe(client, group, topics, config.clone()));

@@ -53,11 +53,11 @@ pub const KRAFT_VERSION: &str = "kraft.version";
 /// changes (1, KIP-853).
 pub const KRAFT_VERSIONS: (i16, i16) = (0, 1);
 
+use connections::Connections;
+use doubt::Doubt;
 use klog_base::{ErrorCode, LeaderEpoch, Offset};
 use klog_os::sim::Rng;
 use klog_record::control::{ControlRecord, Voter};
-use connections::Connections;
-use doubt::Doubt;
 
 /// The configuration of a node.
 #[derive(Clone, Debug)]

@@ -16,7 +16,9 @@ use super::{BlockInfo, Entry, RemoteError, RemoteFolder, SegmentIndex};
 use klog_base::Millis;
 use klog_log::file_name;
 use klog_log::file_names::LOG_SUFFIX;
-use klog_os::{self as os, Disk, DiskFile, FileSystem, FolderLock, LockError, Map, OpenMode, Space};
+use klog_os::{
+    self as os, Disk, DiskFile, FileSystem, FolderLock, LockError, Map, OpenMode, Space,
+};
 
 /// Several threads read neighbouring parts of a file.
 const CACHED_BLOCKS: usize = 4;

@@ -27,7 +27,7 @@ use tempfile::TempDir;
 use tokio::sync::oneshot;
 
 use klog_base::with_causes;
-use klog_broker::{self, Loggers};
+use klog_broker::Loggers;
 use klog_config::{BrokerConfig, Entry, Source};
 use klog_os::Os;
 
@@ -136,7 +136,7 @@ fn run(
         Err(error) => return drop(started.send(Err(error.to_string()))),
     };
     runtime.block_on(async {
-        match broker::Broker::start(config, Os::real(), Loggers::default()).await {
+        match klog_broker::Broker::start(config, Os::real(), Loggers::default()).await {
             Ok(broker) => {
                 let _ = started.send(Ok(broker.local_addrs()[0]));
                 let _ = stopped.await;

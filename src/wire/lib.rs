@@ -118,7 +118,6 @@ pub mod vote;
 pub mod write_share_group_state;
 pub mod write_txn_markers;
 
-pub use klog_base::TopicId as Uuid;
 pub use encoder::{Encoder, Piece};
 pub use error::{DecodeError, EncodeError, Fault, LocatedFault};
 pub use header::{
@@ -126,6 +125,7 @@ pub use header::{
     encode_response_header,
 };
 pub use input::Input;
+pub use klog_base::TopicId as Uuid;
 pub use message::{Fields, Request};
 pub use records::Records;
 pub use schema::{Api, Field, Schema, StoredRecord, Type, Versions};

@@ -79,12 +79,7 @@ impl<'a> TagWriter<'a> {
     }
 
     /// Adds a field. Call in ascending order of tag.
-    pub fn put<T: Value>(
-        &mut self,
-        tag: u32,
-        value: &T,
-        wire: Wire,
-    ) -> Result<(), PutError> {
+    pub fn put<T: Value>(&mut self, tag: u32, value: &T, wire: Wire) -> Result<(), PutError> {
         while let Some((first, rest)) =
             self.unknown.split_first().filter(|(first, _)| first.0 < tag)
         {

@@ -32,7 +32,7 @@ pub fn with_times(text: &str) -> String {
 
 fn written(ms: Option<i64>, short: bool, now: jiff::Timestamp) -> String {
     let Some(ms) = ms else { return "-".to_owned() };
-    let local = |time: jiff::Timestamp| time.to_zoned_datetime(jiff::tz::TimeZone::system());
+    let local = |time: jiff::Timestamp| time.to_zoned(jiff::tz::TimeZone::system());
     match jiff::Timestamp::from_millisecond(ms) {
         Ok(time) => {
             let (time, now) = (local(time), local(now));

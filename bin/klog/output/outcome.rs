@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{ListFormat, Stdout};
 use crate::exit;
-use klog_base::{printable_message};
+use klog_base::printable_message;
 
 /// Failures, collected while the command continues.
 #[derive(Default)]

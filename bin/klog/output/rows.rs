@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::table::{Layout, NO_BREAK_SPACE, Screen, join_items};
 use super::{ListFormat, Stdout, stderr, terminal};
-use klog_base::{printable};
+use klog_base::printable;
 
 /// A line of a list. serde makes its JSON.
 pub trait Row: Serialize {

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use parking_lot::Mutex;
 
-use klog_base::{printable_message};
+use klog_base::printable_message;
 
 const CLEAR_LINE: &str = "\r\x1b[2K";
 

@@ -11,7 +11,7 @@ use clap::builder::styling::{AnsiColor, Style};
 use comfy_table::{CellAlignment, ColumnConstraint, Width};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-use klog_base::{printable};
+use klog_base::printable;
 
 /// Spaces between two columns.
 const GAP: usize = 2;

@@ -12,8 +12,8 @@ use klog_schema::{Format, Mismatch, Schema};
 use super::{NamedSource, SchemaFile, no_registry};
 use crate::exit::{advise, usage};
 use crate::output::{count, message};
+use klog_base::printable_message;
 use klog_text::{Decoded, Origin, RecordView};
-use klog_base::{printable_message};
 
 /// A schema that could not be fetched is asked for again after this time.
 const RETRY_AFTER: Duration = Duration::from_secs(30);

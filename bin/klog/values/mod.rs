@@ -16,7 +16,7 @@ pub use offset::{
 };
 pub use span::{Span, offsets, times};
 use text::pattern_error;
-pub use text::{file_stem, key_value, pattern, server, servers, text, unescape};
+pub use text::{file_stem, key_value, pattern, server, servers, text};
 pub use time::{TimeSpec, now, when};
 
 /// The name of a topic.

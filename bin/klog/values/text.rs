@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use klog_client::{PropertyError, parse_bootstrap_servers};
-pub use klog_text::unescape;
+use klog_text::unescape;
 
 /// [`unescape`] for the value of an option.
 pub fn text(text: &str) -> Result<Bytes, String> {

@@ -59,7 +59,7 @@ pub fn when(text: &str) -> Result<TimeSpec, TimeError> {
     }
     let time = match text.parse::<jiff::Timestamp>() {
         Ok(time) => time,
-        Err(_) => local(text, &jiff::ZonedDateTime::now()).ok_or(TimeError::Form)?,
+        Err(_) => local(text, &jiff::Zoned::now()).ok_or(TimeError::Form)?,
     };
     Ok(TimeSpec::At(Millis(time.as_millisecond())))
 }
@@ -76,7 +76,7 @@ fn unix_ms(number: &str) -> Result<Millis, TimeError> {
 }
 
 /// Reads a date, a time, or both, in the time zone of `now`.
-fn local(text: &str, now: &jiff::ZonedDateTime) -> Option<jiff::Timestamp> {
+fn local(text: &str, now: &jiff::Zoned) -> Option<jiff::Timestamp> {
     let time = if text.get(2..3) == Some(":") {
         let is_time = text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b':' | b'.'));
         now.date().to_datetime(text.parse::<civil::Time>().ok().filter(|_| is_time)?)
@@ -85,7 +85,7 @@ fn local(text: &str, now: &jiff::ZonedDateTime) -> Option<jiff::Timestamp> {
         let has_zone = text.ends_with(['Z', 'z', ']']) || text.get(10..)?.contains(['+', '-']);
         text.parse::<civil::DateTime>().ok().filter(|_| !has_zone)?
     };
-    time.to_zoned_datetime(now.time_zone().clone()).ok().map(|time| time.timestamp())
+    time.to_zoned(now.time_zone().clone()).ok().map(|time| time.timestamp())
 }
 
 /// The wall clock.
@@ -114,8 +114,7 @@ mod tests {
     #[test]
     fn time_without_zone_is_local_and_without_date_of_today() {
         let zone = TimeZone::fixed(jiff::tz::offset(2));
-        let now =
-            civil::date(2026, 1, 31).at(20, 15, 0, 0).to_zoned_datetime(zone).expect("a time");
+        let now = civil::date(2026, 1, 31).at(20, 15, 0, 0).to_zoned(zone).expect("a time");
         let read = |text| local(text, &now).map(|time| time.to_string());
         for text in
             ["2026-01-31T18:00:00", "2026-01-31 18:00", "2026-01-31T18:00", "18:00", "18:00:00"]

@@ -2,11 +2,11 @@
 //! PRODUCER_FENCED.
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{ADD_GROUP, ADD_OFFSETS_TO_TRANSACTION};
 use klog_base::ErrorCode;
 use klog_coordinator::{Durable, InTransaction, until_durable};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Fields as _;

@@ -8,11 +8,11 @@
 use std::collections::HashSet;
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
 use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
 use klog_coordinator::{Durable, InTransaction, until_durable};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Fields as _;

@@ -1,8 +1,8 @@
 //! AllocateProducerIds (key 67), v0. A broker reserves a block of producer ids.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::Command;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse};

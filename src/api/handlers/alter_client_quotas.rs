@@ -3,11 +3,11 @@
 
 use super::common::api_error::ApiError;
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::ALTER_QUOTAS;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, response,

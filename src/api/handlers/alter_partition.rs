@@ -1,8 +1,8 @@
 //! AlterPartition (key 56), v2 to v3. A leader changes the in-sync replicas of its partitions.
 
 use super::common::cluster_command::{code_of, submit};
-use klog_node::Call;
 use klog_meta::{ClusterAnswer, ClusterCommand};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::alter_partition::{AlterPartitionRequest, AlterPartitionResponse};
 

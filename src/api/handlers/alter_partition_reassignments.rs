@@ -1,9 +1,9 @@
 //! AlterPartitionReassignments (key 45), v0 to v1. Begins to move partitions to other brokers, or
 //! cancels that. v1: may refuse another number of replicas.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,

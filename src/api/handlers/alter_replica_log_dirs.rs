@@ -11,10 +11,10 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::ALTER_LOG_DIRS;
 use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
+use klog_node::Call;
+use klog_node::Node;
 use klog_partition::dir_moves;
 use klog_server::Reply;
 use klog_wire::alter_replica_log_dirs::{

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 
 use super::common::share_groups::{check_group, initialize, message, to_its_end};
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
 use crate::table::{ALTER_SHARE_OFFSET, ALTER_SHARE_OFFSETS};
 use klog_base::{ErrorCode, TopicId};
 use klog_coordinator::existing_partition;
 use klog_group::StatePartition;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields;
 use klog_wire::alter_share_group_offsets::{

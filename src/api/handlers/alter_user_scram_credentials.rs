@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use bytestring::ByteString;
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::ALTER_USERS;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,

@@ -7,12 +7,12 @@
 
 use bytestring::ByteString;
 
-use klog_node::Call;
-use klog_node::Node;
 use crate::APIS;
-use klog_node::Served;
 use klog_base::ErrorCode;
 use klog_meta::BROKER_FEATURES;
+use klog_node::Call;
+use klog_node::Node;
+use klog_node::Served;
 use klog_raft::KRAFT_VERSION;
 use klog_server::{Origin, Reply};
 use klog_wire::api_versions::{
@@ -93,7 +93,8 @@ fn api_keys(node: &Node, origin: &Origin) -> Vec<ApiVersion> {
         return Served::by_controllers(APIS).map(api).collect();
     }
     let has_metrics = node.config.metrics_listener.is_some();
-    let served = Served::by_brokers(APIS).filter(|it| has_metrics || !TELEMETRY.contains(&it.api.key));
+    let served =
+        Served::by_brokers(APIS).filter(|it| has_metrics || !TELEMETRY.contains(&it.api.key));
     let served = served.map(api).collect();
     match &node.cluster {
         Some(cluster) => with_forwarded(served, &cluster.controller_versions()),

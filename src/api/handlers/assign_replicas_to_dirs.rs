@@ -1,8 +1,8 @@
 //! AssignReplicasToDirs (key 73), v0. A broker reports the log directories of its replicas.
 
 use super::common::cluster_command::{code_of, submit};
-use klog_node::Call;
 use klog_meta::{ClusterAnswer, ClusterCommand};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::assign_replicas_to_dirs::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,

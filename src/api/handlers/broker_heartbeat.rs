@@ -1,9 +1,9 @@
 //! BrokerHeartbeat (key 63), v0 to v2. Keeps the broker's session, and moves it towards its
 //! target state: unfenced, fenced, or shut down.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::asks_for_probes;
+use klog_node::Call;
 use klog_quorum::MetadataStore;
 use klog_server::Reply;
 use klog_wire::broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};

@@ -1,11 +1,11 @@
 //! BrokerRegistration (key 62), v0 to v4. Answers once the registration is committed. The broker is
 //! fenced until its first heartbeat that asks for more.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_controller::Controller;
 use klog_meta::records::nodes::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klog_meta::{ClusterAnswer, ClusterCommand, Joining, proven_epoch};
+use klog_node::Call;
 use klog_quorum::MetadataStore;
 use klog_server::Reply;
 use klog_wire::Fields as _;

@@ -4,12 +4,10 @@
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use klog_node::Call;
-use klog_node::Node;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{DESCRIBE_ASSIGNMENT, DESCRIBE_CONSUMERS};
 use klog_auth::ResourceType;
 use klog_base::ErrorCode;
@@ -18,6 +16,8 @@ use klog_group::{
     ConsumerGroupDescription, ConsumerGroupError, ConsumerMemberDescription, PartitionsById,
 };
 use klog_meta::Image;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::consumer_group_describe::{
     Assignment, ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DescribedGroup,

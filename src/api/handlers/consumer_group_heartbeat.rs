@@ -5,13 +5,13 @@
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use super::join_group::new_member_id;
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{CONSUMER_HEARTBEAT, SUBSCRIBE};
 use klog_base::ErrorCode;
 use klog_group::{ConsumerGroupError, Heartbeat, HeartbeatReply, PartitionsById, is_blank};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::consumer_group_heartbeat::{
     Assignment, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, TopicPartitions,
@@ -35,11 +35,9 @@ pub fn handle(call: Call<ConsumerGroupHeartbeatRequest>) -> Reply<ConsumerGroupH
     let access = Access::new::<ConsumerGroupHeartbeatRequest>(&node, &call.origin, call.version);
     let is_seen = |topic: &str| access.as_ref().is_none_or(|it| it.permits(SUBSCRIBE, topic));
     match node.groups.consumer_heartbeat(&group, read(call), &is_seen) {
-        Ok((beaten, durable)) => {
-            once_durable(durable, respond(beaten, interval), |_, code| {
-                refuse(ConsumerGroupError::new(code, String::new()))
-            })
-        }
+        Ok((beaten, durable)) => once_durable(durable, respond(beaten, interval), |_, code| {
+            refuse(ConsumerGroupError::new(code, String::new()))
+        }),
         Err(refused) => Reply::ready(refuse(refused)),
     }
 }

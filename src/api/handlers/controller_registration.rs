@@ -1,8 +1,8 @@
 //! ControllerRegistration (key 70), v0. Each controller registers itself with the active one (KIP-919).
 
 use super::common::cluster_command::{code_of, submit};
-use klog_node::Call;
 use klog_meta::ClusterCommand;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::controller_registration::{
     ControllerRegistrationRequest, ControllerRegistrationResponse,

@@ -4,7 +4,6 @@
 use super::common::acl_filter::check_enabled;
 use super::common::api_error::{ApiError, error_fields};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::CREATE_ACLS;
 use klog_auth::{
     Acl, AclHost, CLUSTER_NAME, InvalidHost, Operation, PatternType, Permission, Principal,
@@ -12,6 +11,7 @@ use klog_auth::{
 };
 use klog_base::{ErrorCode, TopicId};
 use klog_meta::{AclCommand, Command};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::create_acls::{
     AclCreation, AclCreationResult, CreateAclsRequest, CreateAclsResponse,

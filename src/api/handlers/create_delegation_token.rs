@@ -3,11 +3,11 @@
 
 use super::common::tokens::{NO_TIME, check_client, submit};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::CREATE_TOKEN;
 use klog_auth::{Principal, token_hmac};
 use klog_base::{Secret, TopicId};
 use klog_meta::{NewToken, TokenChange};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::SecretBytes;
 use klog_wire::create_delegation_token::{

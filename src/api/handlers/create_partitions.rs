@@ -10,11 +10,11 @@ use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
     Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
 };
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::CREATE_PARTITIONS;
 use klog_base::{ErrorCode, TopicId};
 use klog_meta::{Command, MorePartitions, Refused};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,

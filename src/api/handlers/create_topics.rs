@@ -13,8 +13,6 @@ use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
     Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
 };
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
@@ -23,6 +21,8 @@ use klog_meta::{
     Command, ConfigScope, Image, MAX_NEW_PARTITIONS, NewTopic, Refused, check_new_topic,
     topic_defaults,
 };
+use klog_node::Call;
+use klog_node::Node;
 use klog_quorum::METADATA_TOPIC;
 use klog_server::Reply;
 use klog_wire::create_topics::{

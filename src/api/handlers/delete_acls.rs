@@ -4,10 +4,10 @@
 use super::common::acl_filter::{check_enabled, parse};
 use super::common::api_error::{ApiError, error_fields};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::DELETE_ACLS;
 use klog_auth::{Acl, AclFilter};
 use klog_meta::{AclCommand, Answer, Command};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::delete_acls::{
     DeleteAclsFilterResult, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,

@@ -6,11 +6,11 @@ use bytestring::ByteString;
 
 use super::common::share_groups::to_its_end;
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::DELETE_GROUP;
 use klog_base::ErrorCode;
 use klog_coordinator::until_durable;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse};
 

@@ -11,13 +11,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use klog_node::partition_lookup;
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::DELETE_RECORDS;
 use klog_base::{ErrorCode, Millis, Offset, millis, with_causes};
 use klog_log::ReadError;
+use klog_node::Call;
+use klog_node::Node;
+use klog_node::partition_lookup;
 use klog_partition::{DeletionReport, Partition, Waiter, WakeOn};
 use klog_server::Reply;
 use klog_wire::delete_records::{

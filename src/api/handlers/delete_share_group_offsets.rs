@@ -3,9 +3,9 @@
 
 use super::common::share_groups::{check_group, message, to_its_end};
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
 use crate::table::{DELETE_SHARE_OFFSET, DELETE_SHARE_OFFSETS};
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields;
 use klog_wire::delete_share_group_offsets::{

@@ -11,12 +11,12 @@ use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
     Access, Checked, Guarded, Pass, keep_first, repeated, take_refused, unless_repeated,
 };
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_meta::{Command, Image, Refused, Topic, TrashTime};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,

@@ -7,8 +7,8 @@ use bytestring::ByteString;
 
 use super::common::acl_filter;
 use super::common::api_error::error_fields;
-use klog_node::Call;
 use klog_auth::{Acl, PatternType, ResourceType};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::describe_acls::{
     AclDescription, DescribeAclsRequest, DescribeAclsResource, DescribeAclsResponse,

@@ -4,9 +4,9 @@
 use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::Image;
+use klog_node::Call;
 use klog_quota::EntityType;
 use klog_server::Reply;
 use klog_wire::describe_client_quotas::{

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use crate::authorization::{Access, CLUSTER_OPERATIONS, Checked, Guarded};
-use klog_node::Call;
 use crate::table::{FIND_CONTROLLERS, SEE_CONTROLLERS};
 use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_controller::Controller;
 use klog_meta::records::nodes::ControllerEndpoint;
+use klog_node::Call;
 use klog_quorum::CONTROLLERS;
 use klog_raft::Endpoints;
 use klog_server::Reply;
@@ -133,7 +133,8 @@ impl Guarded for DescribeClusterRequest {
         }
         let access = access.clone();
         Checked::partly(move |response: &mut DescribeClusterResponse| {
-            response.cluster_authorized_operations = access.cluster_operations(crate::table::SEE_CLUSTER);
+            response.cluster_authorized_operations =
+                access.cluster_operations(crate::table::SEE_CLUSTER);
         })
     }
 }

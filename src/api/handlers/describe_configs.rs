@@ -11,11 +11,11 @@ use super::common::config_entries::{
     check_group, client_metrics_entries, dynamic_defaults, group_entries, topic_entries,
 };
 use super::common::trash;
-use klog_node::Call;
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_config::Kind;
 use klog_meta::{ConfigResource, GROUP_RESOURCE as GROUP};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,

@@ -3,11 +3,11 @@
 
 use super::common::tokens::{check_client, principal};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::{DESCRIBE_OWNER, DESCRIBE_TOKEN};
 use klog_auth::{Principal, token_hmac};
 use klog_base::{ErrorCode, Secret};
 use klog_meta::records::security::DelegationTokenRecord;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::SecretBytes;
 use klog_wire::describe_delegation_token::{

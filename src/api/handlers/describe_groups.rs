@@ -3,15 +3,15 @@
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::DESCRIBE_GROUP;
 use klog_auth::ResourceType;
 use klog_base::ErrorCode;
 use klog_coordinator::GroupDescription as Description;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::describe_groups::{
     DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup, DescribedGroupMember,

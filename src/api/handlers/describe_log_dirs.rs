@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klog_node::Call;
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_log::{Log, LogDir};
+use klog_node::Call;
+use klog_node::Node;
 use klog_partition::{FutureLog, Partition};
 use klog_server::Reply;
 use klog_wire::Fields as _;

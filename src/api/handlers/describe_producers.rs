@@ -1,11 +1,11 @@
 //! DescribeProducers (key 61), v0. The active producers of a partition, with their last sequence
 //! numbers (KIP-664). Followers answer too.
 
-use klog_node::partition_lookup;
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
 use crate::table::DESCRIBE_PRODUCERS;
 use klog_base::ErrorCode;
+use klog_node::Call;
+use klog_node::partition_lookup;
 use klog_partition::Partition;
 use klog_server::Reply;
 use klog_wire::describe_producers::{

@@ -2,9 +2,9 @@
 //! `__cluster_metadata` (KIP-595). Any other partition is error 3. v1: the times of the last fetch
 //! (KIP-836); v2: directories and addresses (KIP-853).
 
+use klog_base::{ErrorCode, TopicId};
 use klog_node::Call;
 use klog_node::Node;
-use klog_base::{ErrorCode, TopicId};
 use klog_quorum::{METADATA_TOPIC, QuorumView, ReplicaView};
 use klog_raft::{Endpoints, ReplicaKey};
 use klog_server::Reply;

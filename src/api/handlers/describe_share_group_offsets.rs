@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use super::common::share_groups::{check_group, message};
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{DESCRIBE_SHARE_OFFSET, DESCRIBE_SHARE_OFFSETS};
 use klog_base::ErrorCode;
 use klog_group::ConsumerGroupError;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_share::ShareKey;
 use klog_wire::Fields;

@@ -7,12 +7,12 @@ use bytestring::ByteString;
 
 use super::metadata::offline_replicas;
 use crate::authorization::{Access, Checked, Guarded, TOPIC_OPERATIONS, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::DESCRIBE_TOPIC;
 use klog_auth::ResourceType;
 use klog_base::{ErrorCode, TopicName};
 use klog_meta::{Image, Topic};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::describe_topic_partitions::{
     Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,

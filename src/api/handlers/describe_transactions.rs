@@ -2,11 +2,11 @@
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{DESCRIBE_TRANSACTION, DESCRIBE_TRANSACTION_TOPIC};
 use klog_base::{ErrorCode, TopicName, group_by_topic};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_txn::Transaction;
 use klog_wire::describe_transactions::{

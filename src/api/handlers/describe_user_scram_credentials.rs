@@ -4,10 +4,10 @@
 use bytestring::ByteString;
 
 use crate::authorization::repeated;
-use klog_node::Call;
 use klog_auth::SaslMechanism;
 use klog_base::ErrorCode;
 use klog_meta::Image;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::describe_user_scram_credentials::{
     CredentialInfo, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,

@@ -2,10 +2,10 @@
 //! partitions without a leader (type 1). Null partitions mean all.
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::ELECT_LEADERS;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::elect_leaders::{

@@ -2,9 +2,9 @@
 //! transaction has its own epoch, and the response holds the next one (KIP-890).
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::END_TRANSACTION;
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_txn::{EndRequest, ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Fields as _;

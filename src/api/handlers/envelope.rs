@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use klog_node::Call;
-use klog_node::Served;
 use klog_auth::Principal;
 use klog_base::ErrorCode;
+use klog_node::Call;
+use klog_node::Served;
 use klog_os::Chunk;
 use klog_server::{Dispatched, Origin, Proof, Reply, Service};
 use klog_wire::envelope::{EnvelopeRequest, EnvelopeResponse};

@@ -2,8 +2,8 @@
 //! (KIP-48).
 
 use super::common::tokens::set_expiry;
-use klog_node::Call;
 use klog_meta::TokenChange;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::expire_delegation_token::{
     ExpireDelegationTokenRequest, ExpireDelegationTokenResponse,

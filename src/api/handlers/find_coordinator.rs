@@ -8,14 +8,14 @@ use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{FIND_GROUP, FIND_SHARE_STATE, FIND_TRANSACTION};
 use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_coordinator::CoordinatorTopic;
 use klog_meta::Image;
 use klog_net::ListenerName;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_server::endpoints::endpoint;
 use klog_share::ShareKey;

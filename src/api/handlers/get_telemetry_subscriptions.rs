@@ -1,9 +1,9 @@
 //! GetTelemetrySubscriptions (key 71), v0. Only a node with a listener for metrics advertises it. klog
 //! asks for sums since the client's start, as Prometheus needs them.
 
-use klog_node::Call;
 use klog_base::TopicId;
 use klog_meta::ResourceKind;
+use klog_node::Call;
 use klog_os::steady_ms;
 use klog_record::Codec;
 use klog_server::Reply;

@@ -2,8 +2,8 @@
 //! the member to join again. v3: static members.
 
 use crate::handlers::common::durable_reply::once_durable;
-use klog_node::Call;
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -13,9 +13,7 @@ pub fn handle(call: Call<HeartbeatRequest>) -> Reply<HeartbeatResponse> {
     let instance = request.group_instance_id.as_ref();
     let (member, generation) = (&request.member_id, request.generation_id);
     match node.groups.heartbeat(&request.group_id, member, instance, generation) {
-        Ok(durable) => {
-            once_durable(durable, respond(ErrorCode::None), |_, code| respond(code))
-        }
+        Ok(durable) => once_durable(durable, respond(ErrorCode::None), |_, code| respond(code)),
         Err(code) => Reply::ready(respond(code)),
     }
 }

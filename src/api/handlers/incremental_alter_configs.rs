@@ -5,9 +5,9 @@
 
 use super::common::alter_resource::change_each;
 use super::common::api_error::ApiError;
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::ConfigOp;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::incremental_alter_configs::{
     AlterableConfig, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,

@@ -6,9 +6,10 @@
 //! - v4: PRODUCER_FENCED
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use crate::table::{INIT_IDEMPOTENT, INIT_TRANSACTION, INIT_TWO_PHASES, PRODUCE};
+use crate::table::{INIT_IDEMPOTENT, INIT_TRANSACTION, INIT_TWO_PHASES};
 use klog_base::ErrorCode;
+use klog_node::Call;
+use klog_node::produce::PRODUCE;
 use klog_server::Reply;
 use klog_txn::ProducerIdAndEpoch;
 use klog_wire::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};

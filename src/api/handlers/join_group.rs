@@ -7,10 +7,10 @@
 
 use bytestring::ByteString;
 
-use klog_node::Call;
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_group::{JoinGroup, JoinGroupReply};
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::join_group::{JoinGroupRequest, JoinGroupResponse, JoinGroupResponseMember};
 

@@ -2,9 +2,9 @@
 //! id (KIP-345).
 
 use crate::handlers::common::durable_reply::once_durable;
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_group::LeavingMember;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberResponse};

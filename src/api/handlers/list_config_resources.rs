@@ -2,9 +2,9 @@
 //! the subscriptions to clients' metrics. v1: resource types; an empty list means all.
 
 use super::common::config_entries::{BROKER, BROKER_LOGGER, CLIENT_METRICS, TOPIC};
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::GROUP_RESOURCE as GROUP;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::list_config_resources::{
     ConfigResource, ListConfigResourcesRequest, ListConfigResourcesResponse,

@@ -1,12 +1,12 @@
 //! ListGroups (key 16), v0 to v5. The groups of this coordinator. COORDINATOR_LOAD_IN_PROGRESS until
 //! they are loaded. v4: states (KIP-518); v5: types (KIP-848).
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{LIST_ALL_GROUPS, LIST_GROUP};
 use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};

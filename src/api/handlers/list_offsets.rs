@@ -7,13 +7,13 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klog_node::partition_lookup;
 use crate::authorization::{Access, Checked, Guarded, repeated, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::LIST_OFFSETS;
 use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
 use klog_log::{Log, ReadError};
+use klog_node::Call;
+use klog_node::Node;
+use klog_node::partition_lookup;
 use klog_partition::{Partition, RemoteOffset};
 use klog_replica::Replica;
 use klog_server::Reply;

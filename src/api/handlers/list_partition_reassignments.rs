@@ -1,9 +1,9 @@
 //! ListPartitionReassignments (key 46), v0. The partitions that are being moved to other brokers.
 //! Null topics mean all.
 
-use klog_node::Call;
 use klog_meta::Topic;
 use klog_meta::records::topics::PartitionRecord;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::list_partition_reassignments::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,

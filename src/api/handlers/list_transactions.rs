@@ -4,12 +4,12 @@
 use bytestring::ByteString;
 use regex::RegexBuilder;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::LIST_TRANSACTION;
 use klog_base::ErrorCode;
 use klog_coordinator::{ListedTransaction, TransactionFilter};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_txn::TxnState;
 use klog_wire::Fields as _;

@@ -15,14 +15,14 @@ use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
     Access, CLUSTER_OPERATIONS, Checked, Guarded, Pass, TOPIC_OPERATIONS, take_refused,
 };
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{AUTO_CREATE, AUTO_CREATE_ANY, SEE_TOPIC};
 use klog_auth::{CLUSTER_NAME, ResourceType};
 use klog_base::{ErrorCode, TopicName, with_causes};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{Image, Topic, is_replica_offline};
 use klog_net::ListenerName;
+use klog_node::Call;
+use klog_node::Node;
 use klog_partition::Slot;
 use klog_quorum::SubmitError;
 use klog_server::Reply;
@@ -314,7 +314,8 @@ impl Guarded for MetadataRequest {
                 }
             }
             if response.cluster_authorized_operations != UNSET {
-                response.cluster_authorized_operations = access.cluster_operations(crate::table::SEE_CLUSTER);
+                response.cluster_authorized_operations =
+                    access.cluster_operations(crate::table::SEE_CLUSTER);
             }
             response.topics.extend(refused.into_iter().map(refusal));
         })

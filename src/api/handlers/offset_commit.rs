@@ -11,13 +11,13 @@
 use bytestring::ByteString;
 
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{COMMIT_IN_GROUP, COMMIT_OFFSET};
 use klog_base::{ErrorCode, TopicId, TopicPartition};
 use klog_coordinator::{OffsetCommit, copy_text, existing_partition, until_durable};
 use klog_group::{CommittedOffset, Committer};
 use klog_meta::Image;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,

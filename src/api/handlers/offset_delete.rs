@@ -2,10 +2,10 @@
 //! members read are kept (error 86). An unknown partition is error 3.
 
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
 use crate::table::{DELETE_IN_GROUP, DELETE_OFFSET};
 use klog_base::{ErrorCode, TopicPartition};
 use klog_coordinator::{existing_partition, until_durable};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields as _;
 use klog_wire::offset_delete::{

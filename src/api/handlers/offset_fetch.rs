@@ -8,14 +8,14 @@
 //! - v9: members of consumer groups (KIP-848)
 //! - v10: topic ids
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
-use klog_node::Call;
-use klog_node::Node;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{FETCH_IN_GROUP, FETCH_OFFSET};
 use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_coordinator::{CommittedInGroup, Durable, existing_partition, until_durable};
 use klog_group::CommittedOffset;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,

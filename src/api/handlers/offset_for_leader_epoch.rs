@@ -1,12 +1,12 @@
 //! OffsetForLeaderEpoch (key 23), v2 to v4. The end offset of the largest epoch up to the requested
 //! one (KIP-101, KIP-279); -1 if there is none.
 
-use klog_node::partition_lookup;
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
 use crate::table::{FIND_EPOCH, FIND_EPOCH_AS_REPLICA};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, LeaderEpoch};
+use klog_node::Call;
+use klog_node::partition_lookup;
 use klog_server::Reply;
 use klog_wire::offset_for_leader_epoch::{
     EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,

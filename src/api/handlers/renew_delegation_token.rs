@@ -1,8 +1,8 @@
 //! RenewDelegationToken (key 39), v1 to v2. Lets a token expire later (KIP-48).
 
 use super::common::tokens::set_expiry;
-use klog_node::Call;
 use klog_meta::TokenChange;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::renew_delegation_token::{
     RenewDelegationTokenRequest, RenewDelegationTokenResponse,

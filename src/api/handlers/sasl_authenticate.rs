@@ -1,8 +1,8 @@
 //! SaslAuthenticate (key 36), v0 to v2. Only reached without a SaslHandshake before it;
 //! `server/authentication` answers the others.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 

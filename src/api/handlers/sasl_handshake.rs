@@ -1,9 +1,9 @@
 //! SaslHandshake (key 17), v0 to v1. Only reached where a login is not possible: on a listener without
 //! SASL, and on a connection that has logged in. `server/authentication` answers the others.
 
+use klog_base::ErrorCode;
 use klog_node::Call;
 use klog_node::Node;
-use klog_base::ErrorCode;
 use klog_server::{Origin, Reply};
 use klog_wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 

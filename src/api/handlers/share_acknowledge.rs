@@ -3,9 +3,9 @@
 
 use super::common::share_session::{CLOSE, MemberCall};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::ACKNOWLEDGE_IN_GROUP;
 use klog_base::group_by_topic;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields;
 use klog_wire::share_acknowledge::{

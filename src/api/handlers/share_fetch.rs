@@ -9,10 +9,10 @@ use tokio::time::{Instant, sleep_until};
 
 use super::common::share_session::{CLOSE, MemberCall, PartitionId, Storing};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
 use crate::table::SHARE_GROUP;
 use klog_base::{ErrorCode, group_by_topic, millis};
 use klog_coordinator::{Fetched, SessionFetch};
+use klog_node::Call;
 use klog_os::steady_ms;
 use klog_partition::Waiter;
 use klog_server::{Reply, RequestQuota};

@@ -1,16 +1,16 @@
 //! ShareGroupDescribe (key 77), v1.
 
-use crate::handlers::common::durable_reply::once_durable;
 use super::common::share_groups::{check_group, message};
 use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{DESCRIBE_SHARE_GROUP, DESCRIBE_SHARED_TOPIC};
 use klog_auth::ResourceType;
 use klog_base::ErrorCode;
 use klog_group::ShareGroup;
 use klog_meta::Image;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::Fields;
 use klog_wire::share_group_describe::{

@@ -3,16 +3,16 @@
 
 use std::sync::Arc;
 
-use crate::handlers::common::durable_reply::once_durable;
 use super::common::share_groups::{check_group, initialize, message};
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{SHARE_HEARTBEAT, SHARE_SUBSCRIBE};
 use klog_base::ErrorCode;
 use klog_coordinator::PendingChange;
 use klog_group::{ConsumerGroupError, PartitionsById, ShareHeartbeat};
 use klog_meta::share_group_config;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::Fields;
 use klog_wire::share_group_heartbeat::{

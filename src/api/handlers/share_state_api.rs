@@ -3,10 +3,10 @@
 //! states that it reveals are committed.
 
 use crate::authorization::{Access, Checked, Guarded, count_repetitions};
-use klog_node::Call;
 use crate::table::SHARE_STATE;
 use klog_base::ErrorCode;
 use klog_coordinator::{Durable, ShareCoordinator, until_durable};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
 use klog_wire::{

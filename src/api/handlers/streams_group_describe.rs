@@ -6,12 +6,10 @@ use std::collections::BTreeSet;
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{
     Access, Checked, GROUP_OPERATIONS, Guarded, count_repetitions, take_refused,
 };
-use klog_node::Call;
-use klog_node::Node;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{DESCRIBE_STREAMS, DESCRIBE_TOPOLOGY};
 use klog_auth::ResourceType;
 use klog_base::{ErrorCode, shortened};
@@ -21,6 +19,8 @@ use klog_group::streams::{
     self, ASSIGNOR, InternalTopic, StreamsGroupDescription, StreamsMemberDescription, Task,
     TaskOffsets, Tasks, by_subtopology,
 };
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_wire::streams_group_describe::{
     Assignment, DescribedGroup, Endpoint, KeyValue, Member, StreamsGroupDescribeRequest,

@@ -2,8 +2,8 @@
 //! if a heartbeat's response asks for it (KIP-1331). klog never asks, and refuses the request as a
 //! Kafka without a plug-in for these descriptions does.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::streams_group_topology_description_update::{
     StreamsGroupTopologyDescriptionUpdateRequest as Request,

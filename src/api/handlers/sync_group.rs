@@ -1,9 +1,9 @@
 //! SyncGroup (key 14), v0 to v5. Distributes the leader's assignment. The response waits until it
 //! is stored. v3: static members; v5: protocol type and name.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_group::{SyncGroup, SyncGroupReply};
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::sync_group::{SyncGroupRequest, SyncGroupResponse};
 

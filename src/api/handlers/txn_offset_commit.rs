@@ -11,8 +11,6 @@ use std::iter::repeat;
 
 use super::offset_commit::find_partition;
 use crate::authorization::{Access, Checked, Guarded, take_refused};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{
     COMMIT_GROUP_IN_TRANSACTION, COMMIT_IN_TRANSACTION, COMMIT_OFFSET_IN_TRANSACTION,
 };
@@ -23,6 +21,8 @@ use klog_coordinator::{
 };
 use klog_group::{CommittedOffset, Committer};
 use klog_log::VerificationGuard;
+use klog_node::Call;
+use klog_node::Node;
 use klog_server::Reply;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::txn_offset_commit::{

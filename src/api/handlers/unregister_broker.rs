@@ -2,8 +2,8 @@
 //! replicas.
 
 use super::common::cluster_command::{code_of, submit};
-use klog_node::Call;
 use klog_meta::ClusterCommand;
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse};
 

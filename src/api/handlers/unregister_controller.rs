@@ -2,13 +2,11 @@
 //! A controller that still runs registers again.
 
 use super::common::api_error::{ApiError, error_fields};
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::{ClusterCommand, Command};
+use klog_node::Call;
 use klog_server::Reply;
-use klog_wire::unregister_controller::{
-    UnregisterControllerRequest, UnregisterControllerResponse,
-};
+use klog_wire::unregister_controller::{UnregisterControllerRequest, UnregisterControllerResponse};
 
 pub fn handle(call: Call<UnregisterControllerRequest>) -> Reply<UnregisterControllerResponse> {
     let id = call.request.controller_id;

@@ -6,10 +6,10 @@ use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
 use crate::authorization::repeated;
-use klog_node::Call;
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_meta::{Command, FeatureChange, Image, raises_kraft_version};
+use klog_node::Call;
+use klog_node::Node;
 use klog_raft::KRAFT_VERSION;
 use klog_server::Reply;
 use klog_wire::update_features::{

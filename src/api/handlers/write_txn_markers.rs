@@ -2,12 +2,12 @@
 //! for tools that abort hanging transactions (KIP-664). v2: the transaction version (KIP-1228).
 
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::{ABORT_TRANSACTION, WRITE_MARKERS};
 use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_coordinator::{Durable, Marker};
+use klog_node::Call;
+use klog_node::Node;
 use klog_partition::Unacknowledged;
 use klog_server::Reply;
 use klog_wire::write_txn_markers::{

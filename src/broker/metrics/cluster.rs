@@ -3,8 +3,8 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use klog_node::Node;
 use klog_config::Topology;
+use klog_node::Node;
 
 /// Totals of the partitions that this broker leads.
 #[derive(Default)]

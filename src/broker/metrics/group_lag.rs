@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use bytestring::ByteString;
 
-use klog_node::Node;
 use klog_base::{Millis, Offset, TopicId, TopicPartition};
+use klog_node::Node;
 use klog_partition::{Partition, Slot, TopicLogs};
 
 /// The most log lookups per scrape.

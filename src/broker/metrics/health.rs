@@ -1,7 +1,7 @@
 //! The health of a node.
 
-use klog_node::Node;
 use klog_http::Page;
+use klog_node::Node;
 
 /// The phase of a node's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,8 +4,8 @@ use std::fmt::Result;
 
 use super::writer::MetricsWriter;
 use klog_api::APIS;
-use klog_node::{Node, Served};
 use klog_base::{Counter, Histogram};
+use klog_node::{Node, Served};
 use klog_quota::QuotaKey;
 use klog_server::{ApiStats, CloseReason};
 

@@ -12,7 +12,6 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 use tokio::sync::Semaphore;
 
-use klog_node::Node;
 use klog_auth::{
     Accounts as _, LoginRefused, Principal, SaslMechanism, SaslServer, ScramCredential, TokenFault,
     scram_salted_password,
@@ -20,6 +19,7 @@ use klog_auth::{
 use klog_base::Secret;
 use klog_http::ApiRequest;
 use klog_net::{ListenerName, ListenerTls};
+use klog_node::Node;
 use klog_registry::api::ApiError;
 use klog_server::BrokerAccounts;
 

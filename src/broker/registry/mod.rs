@@ -13,11 +13,11 @@ use rustls::ServerConfig;
 use self::login::Logins;
 use self::store::SchemasTopic;
 use super::start_error::StartError;
-use klog_node::{Access, Node, Right};
 use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
 use klog_config::{BrokerConfig, Topology};
 use klog_http::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{BindError, ConnectionPermit};
+use klog_node::{Access, Node, Right};
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
 use klog_registry::{MAX_RECORD_BYTES, Registry, TOPIC};
 

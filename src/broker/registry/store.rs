@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use klog_node::Node;
 use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
 use klog_meta::{ConfigResource, NewTopic};
+use klog_node::Node;
 use klog_partition::{Partition, Slot};
 use klog_quorum::SubmitError;
 use klog_record::{Batch, Checked};

@@ -2,9 +2,7 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller, refuse_filters};
-use klog_wire::update_features::{
-    FeatureUpdateKey, UpdateFeaturesRequest, UpdateFeaturesResponse,
-};
+use klog_wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest, UpdateFeaturesResponse};
 
 /// First version of UpdateFeatures with kinds of downgrades, and with validation (Kafka 3.3).
 const WITH_VALIDATION: i16 = 1;

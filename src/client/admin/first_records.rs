@@ -11,8 +11,8 @@ use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::partitions::partition_error;
 use super::{Admin, OffsetSpec};
-use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
 use crate::config::Isolation;
+use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
 use klog_wire::Records;
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
 

@@ -4,9 +4,7 @@ use super::super::error::ClientError;
 use super::configs::{alterable, entries};
 use super::{Admin, ConfigChange, ConfigEntry};
 use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
-use klog_wire::incremental_alter_configs::{
-    AlterConfigsResource, IncrementalAlterConfigsRequest,
-};
+use klog_wire::incremental_alter_configs::{AlterConfigsResource, IncrementalAlterConfigsRequest};
 use klog_wire::list_config_resources::ListConfigResourcesRequest;
 
 /// With the protocol's numbers.

@@ -12,9 +12,7 @@ use super::super::list_offsets::{self, EARLIEST, LATEST};
 use super::super::outage::OutageReporter;
 use super::{Admin, is_not_controller};
 use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
-use klog_wire::delete_records::{
-    DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
-};
+use klog_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic};
 use klog_wire::describe_producers::{DescribeProducersRequest, TopicRequest};
 use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
 use klog_wire::list_partition_reassignments::{

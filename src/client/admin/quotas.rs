@@ -51,13 +51,12 @@ impl Admin {
         changes: &[(String, Option<f64>)],
         validate_only: bool,
     ) -> Result<(), ClientError> {
-        let part = |(kind, name): (klog_quota::EntityType, Option<&bytestring::ByteString>)| {
-            EntityData {
+        let part =
+            |(kind, name): (klog_quota::EntityType, Option<&bytestring::ByteString>)| EntityData {
                 entity_type: kind.name().into(),
                 entity_name: name.cloned(),
                 ..Default::default()
-            }
-        };
+            };
         let op = |(key, value): &(String, Option<f64>)| OpData {
             key: key.as_str().into(),
             value: value.unwrap_or_default(),

@@ -3,8 +3,8 @@
 use super::super::handle::Purpose;
 use super::partitions::{PerPartition, partition_error};
 use super::{Admin, is_not_controller};
-use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
 use crate::error::ClientError;
+use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
 use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
     ReassignableTopic,

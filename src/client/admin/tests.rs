@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 
 use super::*;
-use klog_base::TopicName;
 use crate::mock_broker::{MockBroker, cluster_admin};
+use klog_base::TopicName;
 use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopicResult,
 };

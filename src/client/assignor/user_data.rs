@@ -3,8 +3,8 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use klog_base::Cursor;
 use klog_assignment::protocol::{PartitionsByName, put_partitions, read_partitions};
+use klog_base::Cursor;
 
 pub(super) const NO_GENERATION: i32 = -1;
 

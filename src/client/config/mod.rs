@@ -10,8 +10,8 @@ mod supported;
 mod unsupported;
 mod value;
 
-pub use klog_net::AddressFamily;
 pub use group::GroupConfig;
+pub use klog_net::AddressFamily;
 pub use properties::{PropertyError, Role};
 pub use properties_file::{parse_properties, shared_properties};
 pub use servers::parse_bootstrap_servers;

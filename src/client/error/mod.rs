@@ -7,8 +7,8 @@ mod produce;
 mod tests;
 mod transaction;
 
-pub use klog_net::ConnectionError;
 pub use consume::{ConsumeError, GroupError};
+pub use klog_net::ConnectionError;
 pub use operation::ClientError;
 pub use produce::ProduceError;
 

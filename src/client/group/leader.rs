@@ -9,8 +9,8 @@ use tokio::time::Instant;
 use super::super::assignor::{Assignments, Assignor, Member, Members, TopicInfo, Topics};
 use super::super::cluster::Cluster;
 use super::super::handle::Client;
-use klog_base::TopicName;
 use klog_assignment::protocol::Subscription;
+use klog_base::TopicName;
 use klog_wire::join_group::JoinGroupResponseMember;
 
 /// How long the leader waits for topics that are missing from its metadata. The other members wait

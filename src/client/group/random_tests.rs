@@ -14,8 +14,8 @@ use super::super::assignor::{Assignor, Member as Told, Members, TopicInfo, Topic
 use super::super::config::GroupConfig;
 use super::member::{Member, MemberConfig, RebalanceEvent, Step};
 use super::requests::{self, JoinMetadata, MemberGeneration};
-use klog_base::{ErrorCode, TopicName, TopicPartition};
 use klog_assignment::protocol::{Assignment, CONSUMER, NEWEST, Subscription};
+use klog_base::{ErrorCode, TopicName, TopicPartition};
 use klog_group::{
     ClassicGroup, ClassicGroupSettings, Effect, JoinGroup, JoinGroupReply, LeavingMember, Now,
     SyncGroup, SyncGroupReply, Ticket,

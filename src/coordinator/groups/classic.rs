@@ -6,8 +6,8 @@ use tokio::sync::oneshot;
 
 use super::partition::PendingReply;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
-use klog_base::ErrorCode;
 use crate::leadership::Durable;
+use klog_base::ErrorCode;
 use klog_group::{
     ClassicGroup, Group, JoinGroup, JoinGroupReply, LeavingMember, SyncGroup, SyncGroupReply,
 };

@@ -5,8 +5,8 @@ use bytestring::ByteString;
 use super::image_topics::TopicFilter;
 use super::update::Changes;
 use super::{CoordinatedGroup, GroupCoordinator, copied};
-use klog_base::{ErrorCode, TopicId, TopicPartition};
 use crate::leadership::Durable;
+use klog_base::{ErrorCode, TopicId, TopicPartition};
 use klog_group::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings,
     CoordinatorRecord, Group, Heartbeat, HeartbeatReply,

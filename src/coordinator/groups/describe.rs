@@ -3,8 +3,8 @@
 use bytestring::ByteString;
 
 use super::GroupCoordinator;
-use klog_base::ErrorCode;
 use crate::leadership::Durable;
+use klog_base::ErrorCode;
 use klog_group::streams::StreamsGroupDescription;
 use klog_group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 

@@ -8,8 +8,8 @@ use parking_lot::{Mutex, RwLock};
 use tokio::sync::oneshot;
 
 use super::copied;
-use klog_base::ErrorCode;
 use crate::leadership::{Durable, Leadership, until_durable};
+use klog_base::ErrorCode;
 use klog_group::{
     ClassicGroup, ClassicGroupSettings, CommittedOffsets, CoordinatorRecord, Group, JoinGroupReply,
     Now, SyncGroupReply, Ticket,

@@ -8,9 +8,9 @@ use bytestring::ByteString;
 use tokio::task::JoinSet;
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup, copied};
-use klog_base::{ErrorCode, TopicId};
 use crate::leadership::{Durable, until_durable};
 use crate::shares::StateClient;
+use klog_base::{ErrorCode, TopicId};
 use klog_group::{
     ConsumerGroupError, CoordinatorRecord, Group, ShareGroup, ShareGroupRecord, ShareGroupSettings,
     ShareHeartbeat, ShareHeartbeatReply, StateChange, StatePartition,

@@ -3,11 +3,9 @@
 use bytestring::ByteString;
 
 use super::{GroupCoordinator, OffsetsTransaction};
-use klog_base::{ErrorCode, Millis, with_causes};
-use crate::leadership::{
-    Durable, Leadership, TxnRefusal, append_error_code, begin_verification,
-};
+use crate::leadership::{Durable, Leadership, TxnRefusal, append_error_code, begin_verification};
 use crate::topic::build;
+use klog_base::{ErrorCode, Millis, with_causes};
 use klog_group::CoordinatorRecord;
 use klog_log::{Verification, VerificationGuard};
 use klog_record::{Batch, BatchOptions, BatchProducer};

@@ -6,9 +6,9 @@ use bytestring::ByteString;
 
 use super::consumer::write_failed;
 use super::{CoordinatedGroup, GroupCoordinator};
+use crate::leadership::Durable;
 use klog_base::{ErrorCode, shortened};
 use klog_config::StreamsGroupConfig;
-use crate::leadership::Durable;
 use klog_group::streams::{StreamsHeartbeat, StreamsHeartbeatReply, StreamsSettings};
 use klog_group::{ConsumerGroupError, CoordinatorRecord, Group, Now, StreamsGroup};
 use klog_meta::{ConfigResource, STREAMS_VERSION_FEATURE, effective_config};

@@ -2,8 +2,8 @@
 //! is answered.
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup};
-use klog_base::ErrorCode;
 use crate::leadership::Durable;
+use klog_base::ErrorCode;
 use klog_group::{ConsumerGroupRecord, CoordinatorRecord, Effect, Group};
 
 /// The results of a change.

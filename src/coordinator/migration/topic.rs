@@ -7,21 +7,21 @@ use std::convert::Infallible;
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use klog_base::{ErrorCode, Millis};
 use crate::id_partitioner::IdPartitioner;
 use crate::leadership::{Leadership, TxnRefusal, begin_verification};
 use crate::topic::{
     CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, Unwritable, build, marker_commits, read_all,
 };
+use klog_base::{ErrorCode, Millis};
+use klog_group as group;
 use klog_group::CoordinatorRecord;
 use klog_log::{StorageError, Verification};
 use klog_partition::Storage;
 use klog_record::{Batch, BatchOptions, BatchProducer, Checked, Record, records};
 use klog_replica::AppendError;
+use klog_txn as txn;
 use klog_txn::{Transaction, TxnVersion};
 use klog_wire::EncodeError;
-use klog_group as group;
-use klog_txn as txn;
 
 /// The header of records that a move wrote; only that of a copy has a value. Kafka ignores headers
 /// in these topics.

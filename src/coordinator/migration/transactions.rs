@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use super::topic::{MoveError, Purpose, SurveyedTopic};
-use klog_base::TopicPartition;
 use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, read_all};
 use crate::txns::txn_version;
+use klog_base::TopicPartition;
 use klog_record::records;
 use klog_txn::{RecordError, Transaction, decode, encode};
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use super::partition::SharePartition;
 use super::read::{self, led};
+use crate::topic::{DECOMPRESSED_AT_MOST, build};
 use klog_base::{ErrorCode, Offset, TopicId, with_causes};
 use klog_config::{DEAD_LETTERS_ENABLED, ShareGroupConfig};
-use crate::topic::{DECOMPRESSED_AT_MOST, build};
 use klog_log::Log;
 use klog_meta::{Command, ConfigResource, NewTopic, Topic, effective_config};
 use klog_record::{Batch, BatchOptions, Record, records, split_batches};

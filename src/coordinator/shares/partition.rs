@@ -14,9 +14,9 @@ use tokio::sync::watch;
 
 use super::leader::Context;
 use super::read::{self, Batches, Found};
+use crate::leadership::Leadership;
 use klog_base::{ErrorCode, Millis, Offset, Protection};
 use klog_config::{ShareGroupConfig, ShareReset};
-use crate::leadership::Leadership;
 use klog_log::Read;
 use klog_os::steady_ms;
 use klog_partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};

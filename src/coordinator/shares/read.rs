@@ -2,8 +2,8 @@
 
 use bytes::{Bytes, BytesMut};
 
-use klog_base::{ErrorCode, Offset, TopicId};
 use crate::leadership::Leadership;
+use klog_base::{ErrorCode, Offset, TopicId};
 use klog_log::{AbortedTxn, Log, LogSlice, Read, ReadError};
 use klog_partition::{Slot, Storage};
 use klog_record::{BatchHeader, split_batches};

@@ -6,10 +6,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::store::ShareCoordinator;
-use klog_base::ErrorCode;
-use klog_cluster::Peers;
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
+use klog_base::ErrorCode;
+use klog_cluster::Peers;
 use klog_partition::Storage;
 use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
 use klog_wire::{
@@ -186,9 +186,7 @@ impl StateClient {
 
     /// The high watermark of a partition, from its leader.
     pub async fn end_offset(&self, key: &ShareKey) -> Option<i64> {
-        use klog_wire::list_offsets::{
-            ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
-        };
+        use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
         let image = self.storage.image();
         let topic = image.topic_by_id(key.topic_id)?;
         let leader = topic.partitions.get(usize::try_from(key.partition).ok()?)?.leader;

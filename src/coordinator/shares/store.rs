@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use klog_base::{ErrorCode, with_causes};
 use crate::leadership::{Durable, Leadership, append_error_code};
 use crate::led_partitions::{LedPartitions, PartitionsNow};
 use crate::topic::{CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, build};
+use klog_base::{ErrorCode, with_causes};
 use klog_partition::Storage;
 use klog_record::{Batch, BatchOptions, records};
 use klog_share::{ShareKey, ShareState, StateRecord, StateRecordError, StateUpdate};

@@ -9,10 +9,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::{InTransaction, TransactionCoordinator};
-use klog_base::{ErrorCode, TopicPartition, group_by_topic};
-use klog_cluster::Peers;
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
+use klog_base::{ErrorCode, TopicPartition, group_by_topic};
+use klog_cluster::Peers;
 use klog_meta::verifies_transactions;
 use klog_txn::TxnVersion;
 use klog_wire::add_partitions_to_txn::{

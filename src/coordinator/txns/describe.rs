@@ -4,8 +4,8 @@ use bytestring::ByteString;
 use regex::Regex;
 
 use super::TransactionCoordinator;
-use klog_base::ErrorCode;
 use crate::leadership::Durable;
+use klog_base::ErrorCode;
 use klog_txn::Transaction;
 
 /// A transactional id and its state.

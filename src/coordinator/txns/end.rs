@@ -6,8 +6,8 @@ use std::time::Instant;
 use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
-use klog_base::{ErrorCode, Protection};
 use crate::leadership::{Durable, until_durable};
+use klog_base::{ErrorCode, Protection};
 use klog_txn::{EndDecision, EndRequest, ProducerIdAndEpoch, Rejection, TxnVersion};
 
 impl TransactionCoordinator {

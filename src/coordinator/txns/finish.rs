@@ -9,8 +9,8 @@ use tokio::task::JoinHandle;
 
 use super::markers::Marker;
 use super::{TransactionCoordinator, TxnPartition};
-use klog_base::{ErrorCode, Protection, TopicPartition};
 use crate::leadership::{Durable, until_durable};
+use klog_base::{ErrorCode, Protection, TopicPartition};
 use klog_partition::Unacknowledged;
 use klog_txn::Transaction;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::{TransactionCoordinator, TxnPartition};
-use klog_base::ErrorCode;
 use crate::leadership::{Durable, until_durable};
+use klog_base::ErrorCode;
 use klog_txn::{InitDecision, InitRequest, ProducerIdAndEpoch, Rejection, Transaction};
 
 impl TransactionCoordinator {

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytestring::ByteString;
 
-use klog_base::TopicPartition;
 use crate::id_partitioner::IdPartitioner;
 use crate::leadership::Leadership;
 use crate::topic::{DECOMPRESSED_AT_MOST, LoadError};
+use klog_base::TopicPartition;
 use klog_record::{Batch, records};
 use klog_txn::{RecordError, Transaction, TxnVersion, decode};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use klog_base::ErrorCode;
 use crate::groups::GroupCoordinator;
 use crate::leadership::Durable;
 use crate::topic::CoordinatorTopic;
+use klog_base::ErrorCode;
 use klog_log::{self as log, EndTxn};
 use klog_os::Os;
 use klog_partition::{Partitions, Slot};

@@ -12,9 +12,9 @@ use super::loaded_partition::Outcome;
 use super::markers::Marker;
 use super::partition::ids_of;
 use super::{TransactionCoordinator, TxnPartition};
-use klog_base::{Millis, Offset, TopicPartition, with_causes};
 use crate::loader::is_single_node;
 use crate::topic::{LoadError, read_between};
+use klog_base::{Millis, Offset, TopicPartition, with_causes};
 use klog_partition::Partition;
 use klog_txn::{RecordError, TxnState, TxnVersion};
 

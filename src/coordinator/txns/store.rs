@@ -3,9 +3,9 @@
 use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
-use klog_base::{ErrorCode, with_causes};
 use crate::leadership::{Durable, append_error_code};
 use crate::topic::build;
+use klog_base::{ErrorCode, with_causes};
 use klog_record::BatchOptions;
 use klog_txn::{Transaction, encode, tombstone};
 

@@ -100,9 +100,7 @@ impl Overview {
         Ok(Overview {
             path: path.into(),
             properties: read_meta_properties(disk, path)?,
-            stopped_cleanly: disk
-                .open(&path.join(CLEAN_SHUTDOWN), klog_os::OpenMode::Read)
-                .is_ok(),
+            stopped_cleanly: disk.open(&path.join(CLEAN_SHUTDOWN), klog_os::OpenMode::Read).is_ok(),
             metadata,
             absent,
             partitions: views,

@@ -5,13 +5,13 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use super::epochs_problem;
-use klog_base::{Offset, TopicId};
 use crate::file_kind::FileKind;
 use crate::partition_dir::PartitionDir;
 use crate::salvage_scan::ScanItem;
 use crate::segment_reader::{SegmentReader, Segments, StopAt};
 use crate::stats::Stats;
 use crate::txn_outcomes::TxnOutcomes;
+use klog_base::{Offset, TopicId};
 use klog_log::StorageError;
 use klog_os::Disk;
 

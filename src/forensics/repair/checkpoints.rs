@@ -7,8 +7,8 @@ use klog_log::file_names::{
 use std::path::Path;
 
 use super::RepairedPartition;
-use klog_base::{Offset, TopicPartition};
 use crate::verify::{DataDir, partition_from_path, read_text};
+use klog_base::{Offset, TopicPartition};
 use klog_log::{Checkpoint, PartitionOffsets, StorageError, read_offsets, write_offsets};
 use klog_os::Disk;
 

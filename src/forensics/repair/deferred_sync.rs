@@ -8,9 +8,7 @@ use std::sync::Arc;
 
 use klog_base::Millis;
 use klog_log::StorageError;
-use klog_os::{
-    Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Os, Space,
-};
+use klog_os::{Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Os, Space};
 
 /// Returns the same OS with such a disk. Written files are durable after [`PendingSync::sync`].
 pub fn with_deferred_sync(os: &Os) -> Os {

@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use super::deferred_sync::{PendingSync, with_deferred_sync};
 use super::partition_copy::{PartitionSource, copy_partition};
 use super::{Options, RepairError, RepairedPartition, checkpoints, refuse_held};
-use klog_base::{Millis, TopicPartition};
 use crate::finding::{Finding, FindingKind};
 use crate::log_path::LogPath;
 use crate::paths::with_name;
 use crate::verify::{self, DataDir, partition_from_path};
+use klog_base::{Millis, TopicPartition};
 use klog_log::{Checkpoint, StorageError, read_offsets, write_offsets};
 use klog_os::{Disk, Os};
 

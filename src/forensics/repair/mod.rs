@@ -24,9 +24,9 @@ pub use in_place::repair_in_place;
 use super::finding::Finding;
 use super::log_path::LogPath;
 use super::verify::{DataDir, partition_from_path};
+use deferred_sync::{PendingSync, with_deferred_sync};
 use klog_log::{OpenError, ReadError, StorageError};
 use klog_os::Os;
-use deferred_sync::{PendingSync, with_deferred_sync};
 use partition_copy::{PartitionSource, copy_partition};
 
 /// Lost offsets: no valid batch contains them.

@@ -13,12 +13,12 @@ use super::file_copy::{copy, copy_modified_time, link_or_copy};
 use super::segment_copy::{self, CopiedSegment};
 use super::swapped_segments::match_segments_to_names;
 use super::{Change, LostOffsets, Options, RepairError, RepairedPartition, topic_id};
-use klog_base::{PartitionIndex, TopicName, TopicPartition};
-use klog_config::TopicConfig;
 use crate::file_kind::FileKind;
 use crate::finding::{Finding, FindingKind};
 use crate::offset_order::SegmentBounds;
 use crate::verify::{self, DataDir, partition_from_path, read_text};
+use klog_base::{PartitionIndex, TopicName, TopicPartition};
+use klog_config::TopicConfig;
 use klog_log::{
     FileCache, LeaderEpochs, Log, RecoveryStart, StorageError, file_name, path_in,
     read_producer_snapshot,

@@ -3,9 +3,9 @@
 use klog_log::file_names::PARTITION_METADATA;
 use std::path::Path;
 
-use klog_base::TopicId;
 use crate::cluster_metadata::{METADATA_FOLDER, Metadata};
 use crate::verify::{partition_from_path, read_text};
+use klog_base::TopicId;
 use klog_log::{StorageError, topic_id_in};
 use klog_os::Disk;
 

@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 use super::partition_files::PartitionFiles;
 use super::segment_report::SegmentReport;
 use super::{metadata_snapshot, text_files};
-use klog_base::{TopicPartition, quoted};
 use crate::cluster_metadata::{METADATA_FOLDER, Metadata};
 use crate::finding::{Finding, FindingKind, Findings, restore_command};
 use crate::paths::{parent, partition_from_name};
+use klog_base::{TopicPartition, quoted};
 use klog_log::{LeaderEpochs, MetaProperties, PartitionOffsets, StorageError};
 use klog_os::{Disk, Entry, OpenMode};
 

@@ -4,8 +4,8 @@ use klog_log::file_names::LEADER_EPOCH_CHECKPOINT;
 use std::path::Path;
 
 use super::segment_report::{EpochMismatch, SegmentReport};
-use klog_base::Offset;
 use crate::finding::{FindingKind, Findings};
+use klog_base::Offset;
 use klog_log::LeaderEpochs;
 use klog_os::{Disk, OpenMode};
 

@@ -11,10 +11,10 @@ use super::producer_snapshots::{LogState, ProducerCheck};
 use super::segment::{SegmentJob, check_segment};
 use super::segment_report::SegmentReport;
 use super::{Options, leader_epochs, text_files};
-use klog_base::{TopicPartition, in_parallel, threads_each};
 use crate::cluster_metadata::METADATA_FOLDER;
 use crate::finding::{Finding, FindingKind, Findings, restore_command};
 use crate::offset_order::SegmentBounds;
+use klog_base::{TopicPartition, in_parallel, threads_each};
 use klog_log::{LeaderEpochs, StorageError, path_in};
 use klog_os::Disk;
 

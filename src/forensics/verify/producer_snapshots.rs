@@ -12,9 +12,7 @@ use super::txn_index::check_index;
 use crate::finding::{FindingKind, Findings};
 use crate::offset_order::SegmentBounds;
 use crate::ordered_batches::{for_each_ordered_batch, note};
-use klog_log::{
-    ProducerStateEntry, ProducerStates, StorageError, path_in, read_producer_snapshot,
-};
+use klog_log::{ProducerStateEntry, ProducerStates, StorageError, path_in, read_producer_snapshot};
 use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Facts that decide which differences are errors.

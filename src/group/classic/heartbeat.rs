@@ -3,8 +3,8 @@
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState};
-use klog_base::ErrorCode;
 use crate::Now;
+use klog_base::ErrorCode;
 
 impl ClassicGroup {
     /// Handles a Heartbeat.

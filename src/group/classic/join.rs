@@ -6,8 +6,8 @@ use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState, ClassicMember, JoinPhase, SyncGroupReply};
-use klog_base::ErrorCode;
 use crate::{Effect, Now, Ticket};
+use klog_base::ErrorCode;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct JoinGroup {

@@ -3,8 +3,8 @@
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState};
-use klog_base::ErrorCode;
 use crate::{Effect, JoinGroupReply, Now, SyncGroupReply};
+use klog_base::ErrorCode;
 
 /// A member named in a LeaveGroup.
 #[derive(Clone, PartialEq, Debug)]

@@ -8,12 +8,12 @@ use bytestring::ByteString;
 use super::member::{ClassicMemberInfo, ConsumerMemberMetadata, MemberState};
 use super::topic_ids::{by_id, by_name};
 use super::{ConsumerGroup, ConsumerGroupRecord, ConsumerMember, Topics};
-use klog_base::ErrorCode;
 use crate::assignor::PartitionsById;
-use klog_assignment::protocol::{Assignment, CONSUMER, Subscription};
 use crate::{
     ClassicGroupSettings, JoinGroup, JoinGroupReply, LeavingMember, Now, SyncGroup, SyncGroupReply,
 };
+use klog_assignment::protocol::{Assignment, CONSUMER, Subscription};
+use klog_base::ErrorCode;
 
 impl ConsumerGroup {
     /// Handles a JoinGroup. The records in `out` have to be stored before the reply is sent.

@@ -7,9 +7,9 @@ use bytestring::ByteString;
 
 use super::member::ConsumerMemberMetadata;
 use super::{ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, Topics};
-use klog_base::ErrorCode;
 use crate::assignor::{Assignor, PartitionsById};
 use crate::{Now, pattern};
+use klog_base::ErrorCode;
 
 /// The epoch in the heartbeat of a member that leaves for good.
 const LEAVE: i32 = -1;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use klog_base::TopicId;
 use crate::assignor::PartitionsById;
+use klog_base::TopicId;
 
 /// Partitions, each with the epoch in which the member received it.
 pub type PartitionEpochs = BTreeMap<(TopicId, i32), i32>;

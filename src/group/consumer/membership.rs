@@ -8,9 +8,9 @@ use super::member::{CurrentAssignment, MemberState, PartitionEpochs};
 use super::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerMember, member_tombstones,
 };
-use klog_base::{ErrorCode, TopicId};
 use crate::assignor::PartitionsById;
 use crate::{Committer, Now};
+use klog_base::{ErrorCode, TopicId};
 
 /// Member ids have to fit the key of a record.
 const ID_AT_MOST: usize = 32_000;

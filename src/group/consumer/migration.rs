@@ -9,11 +9,11 @@ use super::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings, MigrationPolicy,
     Topics,
 };
-use klog_base::ErrorCode;
 use crate::classic::{ClassicGroup, ClassicMember};
-use klog_assignment::protocol::{Assignment, CONSUMER, PartitionsByName, Subscription};
 use crate::records::ClassicGroupRecord;
 use crate::{ClassicGroupSettings, Now, StoredMember};
+use klog_assignment::protocol::{Assignment, CONSUMER, PartitionsByName, Subscription};
+use klog_base::ErrorCode;
 
 impl ConsumerGroup {
     /// Converts a classic group when the first member of the consumer protocol joins. The other

@@ -5,8 +5,8 @@ use rand::{RngExt, SeedableRng};
 
 use super::tests::{Run, at, classic_join, join};
 use super::*;
-use klog_assignment::protocol::Assignment;
 use crate::{ClassicGroupSettings, JoinGroup, LeavingMember, SyncGroup};
+use klog_assignment::protocol::Assignment;
 
 /// The state that a client believes to have.
 #[derive(Clone, Debug, Default)]

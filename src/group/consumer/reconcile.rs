@@ -7,8 +7,8 @@ use bytestring::ByteString;
 
 use super::member::{CurrentAssignment, MemberState, PartitionEpochs};
 use super::{ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, Topics};
-use klog_base::{ErrorCode, TopicId};
 use crate::assignor::PartitionsById;
+use klog_base::{ErrorCode, TopicId};
 
 impl ConsumerGroup {
     /// Moves the member one step further, if possible. `owned` holds the partitions that the member

@@ -9,9 +9,9 @@ use bytestring::ByteString;
 use super::member::{
     ClassicMemberInfo, ConsumerMemberMetadata, CurrentAssignment, MemberState, PartitionEpochs,
 };
-use klog_base::{Cursor, TopicId};
 use crate::assignor::PartitionsById;
 use crate::records::RecordError;
+use klog_base::{Cursor, TopicId};
 use klog_wire::{EncodeError, Encoder, Fields, Schema, StoredRecord, Uuid, message};
 
 message! {
@@ -222,10 +222,7 @@ impl ConsumerGroupRecord {
     }
 
     /// Returns key and value.
-    pub(crate) fn encode(
-        &self,
-        group: &ByteString,
-    ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
+    pub(crate) fn encode(&self, group: &ByteString) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         let group_id = group.clone();
         match self {
             ConsumerGroupRecord::Group(value) => {

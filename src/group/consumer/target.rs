@@ -7,10 +7,10 @@ use bytestring::ByteString;
 use super::member::ConsumerMemberMetadata;
 use super::records::ResolvedPattern;
 use super::{ConsumerGroup, ConsumerGroupRecord, Topics};
-use klog_base::TopicId;
 use crate::Now;
 use crate::assignor::{Assignor, AssignorMember, PartitionsById};
 use crate::pattern;
+use klog_base::TopicId;
 
 /// The minimum time between two searches of all topics for a regular expression.
 const MATCH_AGAIN_MS: i64 = 1_000;

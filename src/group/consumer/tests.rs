@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use klog_assignment::protocol::{self, Assignment, PartitionsByName};
 use crate::{ClassicGroupSettings, Committer, CoordinatorRecord, JoinGroup, SyncGroup};
+use klog_assignment::protocol::{self, Assignment, PartitionsByName};
 
 pub fn at(ms: i64) -> Now {
     Now { steady_ms: ms, wall_ms: 1_000_000 + ms }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use bytestring::ByteString;
 
-use klog_base::TopicId;
 use crate::PartitionsById;
+use klog_base::TopicId;
 
 /// A topic with the members that want it.
 pub struct Subscribed {

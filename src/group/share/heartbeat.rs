@@ -7,8 +7,8 @@ use bytestring::ByteString;
 use super::assignor::{Subscribed, assign};
 use super::records::{ShareGroupMemberMetadataValue, ShareGroupTargetAssignmentMetadataValue};
 use super::{ShareGroup, ShareGroupRecord, ShareMember, StateChange};
-use klog_base::ErrorCode;
 use crate::{ConsumerGroupError, Now, PartitionsById, Topics, is_blank};
+use klog_base::ErrorCode;
 
 const JOIN: i32 = 0;
 const LEAVE: i32 = -1;

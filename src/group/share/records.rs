@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use klog_base::Cursor;
 use crate::{PartitionsById, RecordError};
+use klog_base::Cursor;
 use klog_wire::{EncodeError, Fields, StoredRecord, Uuid, message};
 
 message! {
@@ -131,10 +131,7 @@ impl ShareGroupRecord {
         Ok(Some((ByteString::from(&*group), record)))
     }
 
-    pub(crate) fn encode(
-        &self,
-        group: &ByteString,
-    ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
+    pub(crate) fn encode(&self, group: &ByteString) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         let (kind, member, value) = match self {
             ShareGroupRecord::Member(member, value) => (10, Some(member), encode(value.as_ref())),
             ShareGroupRecord::Group(value) => (11, None, encode(value.as_ref())),

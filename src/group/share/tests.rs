@@ -1,8 +1,8 @@
 //! Members join and leave, and topics grow.
 
 use super::*;
-use klog_base::{ErrorCode, TopicId};
 use crate::Topics;
+use klog_base::{ErrorCode, TopicId};
 
 const ID: TopicId = TopicId([1; 16]);
 const SETTINGS: ShareGroupSettings = ShareGroupSettings { session_timeout_ms: 100, max_size: 7 };

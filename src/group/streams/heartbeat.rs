@@ -9,8 +9,8 @@ use super::describe::EndpointPartitions;
 use super::member::{Endpoint, StreamsMemberMetadata, TaskOffsets, Tasks};
 use super::topology::{InternalTopic, Topology};
 use super::{StreamsGroup, StreamsGroupRecord, StreamsSettings};
-use klog_base::{ErrorCode, shortened};
 use crate::{ConsumerGroupError, Now, Topics, is_blank};
+use klog_base::{ErrorCode, shortened};
 
 /// The epoch in the heartbeat of a static member that leaves temporarily. −1 leaves for good.
 pub(super) const LEAVE_STATIC: i32 = -2;

@@ -1,7 +1,7 @@
 use super::tests::{counting, internal};
 use super::*;
-use klog_base::ErrorCode;
 use crate::consumer::tests::Cluster;
+use klog_base::ErrorCode;
 
 /// The counts of the missing topics, or the status.
 fn missing(topology: &Topology, topics: &[(&str, i32)]) -> Result<Vec<i32>, StatusCode> {

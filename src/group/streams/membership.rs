@@ -6,8 +6,8 @@ use bytestring::ByteString;
 use super::heartbeat::{LEAVE_STATIC, StreamsHeartbeat, StreamsHeartbeatReply};
 use super::member::{CurrentTasks, MemberState, Tasks};
 use super::{StreamsGroup, StreamsGroupRecord, StreamsSettings, member_tombstones};
-use klog_base::{ErrorCode, TopicPartition, shortened};
 use crate::{Committer, ConsumerGroupError};
+use klog_base::{ErrorCode, TopicPartition, shortened};
 
 impl StreamsGroup {
     /// Checks the sender of a heartbeat that joins or stays. Returns the id of the static member

@@ -89,10 +89,7 @@ impl StreamsGroupRecord {
     }
 
     /// Returns key and value.
-    pub(crate) fn encode(
-        &self,
-        group: &ByteString,
-    ) -> Result<(Bytes, Option<Bytes>), EncodeError> {
+    pub(crate) fn encode(&self, group: &ByteString) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         let key = GroupKey { group_id: group.clone(), ..Default::default() };
         let key_of = |id: &ByteString| MemberKey {
             group_id: group.clone(),

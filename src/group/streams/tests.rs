@@ -1,7 +1,7 @@
 use super::*;
-use klog_base::{ErrorCode, TopicPartition};
 use crate::consumer::tests::{Cluster, at};
 use crate::{Committer, CoordinatorRecord};
+use klog_base::{ErrorCode, TopicPartition};
 
 pub fn internal(name: &str) -> InternalTopic {
     InternalTopic { name: name.into(), ..InternalTopic::default() }

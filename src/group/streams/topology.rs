@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
-use klog_base::{ErrorCode, TopicName, shortened};
 use crate::ConsumerGroupError;
+use klog_base::{ErrorCode, TopicName, shortened};
 
 /// The most tasks of a group, without standby tasks.
 pub const MAX_TASKS: i32 = 50_000;

@@ -13,7 +13,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klog_base::{Millis, Offset, quoted};
 use crate::Log;
 use crate::error::{Damage, ReadError, StorageError};
 use crate::index::TxnIndexEntry;
@@ -21,6 +20,7 @@ use crate::leader_epochs::LeaderEpochs;
 use crate::scan::{ChecksumScan, HeaderScan, ScanError};
 use crate::segment::{Segment, TimestampOffset};
 use crate::truncation_count::SeenTruncations;
+use klog_base::{Millis, Offset, quoted};
 use klog_os::{Disk, DiskFile};
 pub use read_result::{Interrupt, Read};
 use txn_index::TxnIndexClaim;

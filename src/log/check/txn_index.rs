@@ -91,11 +91,7 @@ impl SegmentCheck {
 
 impl Log {
     /// Interrupts a read unless the transaction index of a segment is verified from an offset on.
-    pub(crate) fn require_txn_index_check(
-        &self,
-        at: usize,
-        from: i64,
-    ) -> Result<(), Interrupt> {
+    pub(crate) fn require_txn_index_check(&self, at: usize, from: i64) -> Result<(), Interrupt> {
         if self.segments[at].txn_index_state.verified_from <= from {
             return Ok(());
         }

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
-use klog_base::{Offset, TopicPartition};
 use crate::checkpoint_file::{self, Checkpoint, PartitionOffsets};
 use crate::error::StorageError;
+use klog_base::{Offset, TopicPartition};
 use klog_os::Disk;
 
 #[derive(Debug)]

@@ -1,10 +1,10 @@
 //! The dirty part of a log, which is not compacted yet, and whether it is large or old enough.
 
-use klog_base::{Millis, Offset};
-use klog_config::TopicConfig;
 use crate::error::{ReadError, StorageError};
 use crate::segment::Segment;
 use crate::{FileCache, Log};
+use klog_base::{Millis, Offset};
+use klog_config::TopicConfig;
 
 /// The part of a log that can be compacted next.
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use super::offset_map::{OffsetMap, SLOT_BYTES};
 use super::txn_metadata::{AbortedTxns, CleanedTxnMetadata};
 use super::{CleanError, DirtyRange, Throttle};
-use klog_base::{Millis, Offset};
 use crate::Log;
 use crate::check::{Interrupt, Read};
 use crate::error::{ReadError, StorageError};
 use crate::scan::{FileBatch, HeaderScan};
 use crate::truncation_count::SeenTruncations;
+use klog_base::{Millis, Offset};
 use klog_os::{Disk, DiskFile, FileSlice};
 use klog_record::{Batch, BatchHeader, MAX_DECOMPRESSED_BYTES, Record, records};
 

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use super::write::SUFFIXES;
-use klog_base::Offset;
 use crate::error::{OpenError, ReadError, StorageError};
 use crate::file_names::{
     CLEANED_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, SWAP_SUFFIX, TXN_INDEX_SUFFIX, offset_of,
     path_in,
 };
 use crate::scan::HeaderScan;
+use klog_base::Offset;
 use klog_os::{Disk, OpenMode};
 
 /// Completes the replacements in `folder` that have a `.log.swap` file, and undoes the others.

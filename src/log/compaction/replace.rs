@@ -6,12 +6,12 @@
 //! 3. Remove the suffix `.swap`. Sync.
 
 use super::write::{CleanedSegment, SUFFIXES};
-use klog_base::Millis;
 use crate::Log;
 use crate::error::StorageError;
 use crate::file_names::{
     CLEANED_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, SWAP_SUFFIX, TXN_INDEX_SUFFIX, path_in,
 };
+use klog_base::Millis;
 
 /// The result of [`Log::replace_segments`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,12 +5,10 @@ use std::sync::Arc;
 use proptest::prelude::*;
 
 use super::{CleanError, CleanLimits, Replacement};
-use klog_base::{
-    LeaderEpoch, Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition,
-};
-use klog_config::TopicConfig;
 use crate::tests::data;
 use crate::{FileCache, Log, LogDir};
+use klog_base::{LeaderEpoch, Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_config::TopicConfig;
 use klog_os::Os;
 use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Checked, Codec, records, split_batches,

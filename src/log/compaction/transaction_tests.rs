@@ -1,12 +1,12 @@
 use std::path::Path;
 
 use super::tests::{DAY, Fixture, config, open};
-use klog_base::LeaderEpoch;
-use klog_base::{Millis, Offset};
-use klog_config::TopicConfig;
 use crate::AbortedTxn;
 use crate::producer::transaction_tests::{end, write_keyed};
 use crate::tests::data;
+use klog_base::LeaderEpoch;
+use klog_base::{Millis, Offset};
+use klog_config::TopicConfig;
 use klog_record::control::ControlRecord;
 use klog_record::{Batch, BatchProducer, Codec, records, split_batches};
 

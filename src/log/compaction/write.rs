@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use super::plan::{CleanPlan, KeyOffsets, SourceReader, SourceSegment};
 use super::{CleanError, Throttle};
-use klog_base::Millis;
 use crate::error::StorageError;
 use crate::file_names::{
     CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX,
@@ -17,6 +16,7 @@ use crate::file_names::{
 use crate::producer::snapshot;
 use crate::segment::{BatchSummary, Segment};
 use crate::truncation_count::SeenTruncations;
+use klog_base::Millis;
 use klog_os::DiskFile;
 use klog_record::{
     Batch, BatchHeader, FilterError, FilterOptions, FilteredBatch, MAX_DECOMPRESSED_BYTES,

@@ -7,12 +7,12 @@ use std::path::Path;
 use parking_lot::Mutex;
 
 use super::LogOffsets;
-use klog_base::{Offset, TopicPartition};
 use crate::checkpoint_file::{self, Checkpoint, PartitionOffsets};
 use crate::compaction::CleanerCheckpoint;
 use crate::error::StorageError;
 use crate::file_names::{LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use crate::offset_checkpoint::OffsetCheckpoint;
+use klog_base::{Offset, TopicPartition};
 use klog_os::Disk;
 
 /// The checkpoints of one directory, as loaded at the start and as written since.

@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use super::partition_folder::{partition_of, topic_id_in};
 use super::{LogDir, TopicPartition};
-use klog_base::TopicId;
-use klog_config::TopicConfig;
 use crate::Log;
 use crate::error::{OpenError, StorageError};
 use crate::file_names::{DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, PARTITION_METADATA};
 use crate::recovery::RecoveryReport;
+use klog_base::TopicId;
+use klog_config::TopicConfig;
 
 /// The folder of a future log.
 #[derive(Clone, PartialEq, Eq, Debug)]

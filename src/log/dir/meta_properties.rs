@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::LogDir;
-use klog_base::{BrokerId, TopicId};
 use crate::error::{LogDirError, StorageError};
 use crate::file_names::{META_PROPERTIES, ZOOKEEPER_META_PROPERTIES};
+use klog_base::{BrokerId, TopicId};
 use klog_os::Disk;
 
 /// The ids in a `meta.properties` file.

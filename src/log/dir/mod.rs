@@ -16,8 +16,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use klog_base::{Offset, TopicId, TopicPartition, with_causes};
-use klog_config::TopicConfig;
 use crate::Log;
 use crate::checkpoint_file::PartitionOffsets;
 use crate::error::{LogDirError, OpenError, StorageError};
@@ -26,9 +24,11 @@ use crate::file_names::{
     CLEAN_SHUTDOWN, DELETE_DIR_SUFFIX, FSYNC_FAILED, LOCK, PARTITION_METADATA,
 };
 use crate::recovery::{RecoveryReport, RecoveryStart};
-use klog_os::{FileSystem, FolderLock, LockError, OpenMode, Os};
 pub use checkpoints::DirCheckpoints;
 pub use future_folder::FutureFolder;
+use klog_base::{Offset, TopicId, TopicPartition, with_causes};
+use klog_config::TopicConfig;
+use klog_os::{FileSystem, FolderLock, LockError, OpenMode, Os};
 pub use meta_properties::{
     MetaProperties, MetaPropertiesFile, read as read_meta_properties,
     write as write_meta_properties,

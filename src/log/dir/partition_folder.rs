@@ -3,9 +3,9 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use klog_base::{PartitionIndex, TopicId, TopicName, TopicPartition};
 use crate::error::StorageError;
 use crate::file_names::{LOG_SUFFIX, RECOVERY_POINT_CHECKPOINT, offset_of};
+use klog_base::{PartitionIndex, TopicId, TopicName, TopicPartition};
 use klog_os::{Disk, Entry};
 
 /// Creates a folder and its parents, durably. A checkpoint in it shows that this was done before.

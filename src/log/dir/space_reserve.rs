@@ -69,8 +69,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use klog_base::Millis;
     use crate::FileCache;
+    use klog_base::Millis;
     use klog_os::sim::SimOs;
 
     #[test]

@@ -5,9 +5,9 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 
 use super::{LogDir, TrashFolder, partition_of};
-use klog_base::TopicPartition;
 use crate::error::StorageError;
 use crate::file_names::{DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, STRAY_DIR_SUFFIX};
+use klog_base::TopicPartition;
 
 impl LogDir {
     /// Renames the folder of a partition that belongs to no topic, as Kafka does. Returns the new path.

@@ -6,9 +6,9 @@
 use std::path::PathBuf;
 
 use super::LogDir;
-use klog_base::{Offset, TopicId, TopicPartition};
 use crate::error::StorageError;
 use crate::file_names::DELETE_DIR_SUFFIX;
+use klog_base::{Offset, TopicId, TopicPartition};
 
 /// A disk is nearly full if less than this is free, and less than a twentieth.
 const LOW_SPACE: u64 = 4 << 30;

@@ -10,8 +10,8 @@ use std::path::Path;
 use bytes::{BufMut, Bytes};
 
 use super::state::{BatchMetadata, ProducerStateEntry, ProducerStates};
-use klog_base::{Cursor, CursorError};
 use crate::error::StorageError;
+use klog_base::{Cursor, CursorError};
 use klog_os::Disk;
 
 const VERSION: i16 = 1;

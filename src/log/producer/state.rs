@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::TxnMarker;
 use super::transactions::EndTxn;
 use super::verification_guard::VerificationState;
-use klog_base::{Offset, ProducerId, Protection};
 use crate::error::AppendError;
+use klog_base::{Offset, ProducerId, Protection};
 use klog_record::BatchHeader;
 
 /// Batches remembered per producer: the most that a client has in flight.

@@ -2,10 +2,10 @@
 
 use super::TxnMarker;
 use super::state::ProducerStateEntry;
-use klog_base::{LeaderEpoch, Millis};
 use crate::Log;
 use crate::append::AppendInfo;
 use crate::error::AppendError;
+use klog_base::{LeaderEpoch, Millis};
 use klog_record::control::ControlRecord;
 use klog_record::{Batch, BatchProducer};
 

@@ -5,9 +5,9 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use klog_base::Offset;
 use crate::tests::{NOW, config, data, open, open_with};
 use crate::{AbortedTxn, LogSlice, RecoveryStart, Verification};
+use klog_base::Offset;
 use klog_record::{
     BatchBuilder, BatchOptions, Limits, Scratch, records, split_batches, validate_produced,
 };
@@ -39,12 +39,7 @@ pub(crate) fn write_keyed(
     .unwrap()
 }
 
-pub(crate) fn end(
-    log: &mut Log,
-    producer_id: i64,
-    producer_epoch: i16,
-    commit: bool,
-) -> i64 {
+pub(crate) fn end(log: &mut Log, producer_id: i64, producer_epoch: i16, commit: bool) -> i64 {
     let end = EndTxn {
         producer_id,
         producer_epoch,

@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use klog_base::{Offset, with_causes};
 use crate::Log;
 use crate::error::ReadError;
+use klog_base::{Offset, with_causes};
 
 /// Largest number of separate entries.
 const ENTRIES_AT_MOST: usize = 4096;

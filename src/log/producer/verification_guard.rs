@@ -10,9 +10,9 @@
 use std::collections::BTreeMap;
 
 use super::transactions::EndTxn;
-use klog_base::Millis;
 use crate::Log;
 use crate::error::AppendError;
+use klog_base::Millis;
 use klog_record::BatchHeader;
 
 /// Largest number of pending verifications. Another one replaces the oldest.

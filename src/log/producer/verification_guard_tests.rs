@@ -1,9 +1,9 @@
 use std::path::Path;
 
 use super::*;
-use klog_base::{ErrorCode, LeaderEpoch};
 use crate::AppendInfo;
 use crate::tests::{NOW, open};
+use klog_base::{ErrorCode, LeaderEpoch};
 use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Limits, Scratch, validate_produced,
 };

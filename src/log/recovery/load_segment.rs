@@ -5,13 +5,13 @@ use std::path::PathBuf;
 
 use super::truncate::Corruption;
 use super::{RecoveryReport, RecoveryStart};
-use klog_base::Offset;
 use crate::Log;
 use crate::check::UncheckedRanges;
 use crate::error::{OpenError, ReadError, StorageError};
 use crate::index::{Index, OffsetEntry, TimeEntry, TxnIndexEntry, TxnIndexState};
 use crate::scan::{BatchVerifier, FileBatch, HeaderScan};
 use crate::segment::{Segment, TimestampOffset};
+use klog_base::Offset;
 use klog_record::BatchHeader;
 
 impl Log {

@@ -13,8 +13,6 @@ mod truncate;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klog_base::{Offset, TopicPartition};
-use klog_config::TopicConfig;
 use crate::Log;
 use crate::compaction;
 use crate::error::{OpenError, StorageError};
@@ -28,6 +26,8 @@ use crate::producer::{ProducerStates, UnsettledMarkers, VerificationStates};
 use crate::segment::Segment;
 use crate::truncation_count::TruncationCount;
 use crate::unsynced_names::UnsyncedNames;
+use klog_base::{Offset, TopicPartition};
+use klog_config::TopicConfig;
 use klog_os::Os;
 
 /// Knowledge about a log before it is opened.

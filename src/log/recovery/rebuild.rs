@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use super::RecoveryReport;
-use klog_base::{LeaderEpoch, Offset};
 use crate::Log;
 use crate::error::{Damage, OpenError, ReadError, StorageError};
 use crate::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer::snapshot;
 use crate::segment::Segment;
+use klog_base::{LeaderEpoch, Offset};
 use klog_record::BatchHeader;
 
 impl Log {

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use super::RecoveryStart;
-use klog_base::{LeaderEpoch, Offset};
 use crate::Log;
 use crate::error::{OpenError, StorageError};
 use crate::file_names::{LEADER_EPOCH_CHECKPOINT, PRODUCER_SNAPSHOT_SUFFIX, path_in};
 use crate::index::OffsetEntry;
 use crate::leader_epochs::LeaderEpochs;
 use crate::segment::{Segment, TimestampOffset};
+use klog_base::{LeaderEpoch, Offset};
 use klog_record::BatchHeader;
 
 impl Log {

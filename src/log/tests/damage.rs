@@ -14,8 +14,8 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use klog_base::{Millis, PartitionIndex, TopicId, TopicName};
 use crate::check::CheckKind;
+use klog_base::{Millis, PartitionIndex, TopicId, TopicName};
 use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Limits, Scratch, validate_produced,
 };

@@ -3,8 +3,8 @@
 use std::fs;
 
 use super::damage::{BATCHES, Stop, append, flush, left_behind, open};
-use klog_base::Offset;
 use crate::Log;
+use klog_base::Offset;
 
 /// The positions of the segments that this process has open.
 fn open_segments(log: &Log) -> Vec<usize> {

@@ -5,8 +5,8 @@ use std::fs;
 use bytes::Bytes;
 
 use super::damage::{BATCHES, Stop, append, files, left_behind, open, served, truth};
-use klog_base::Offset;
 use crate::{CopyError, Log, ReadError, Replacement};
+use klog_base::Offset;
 
 /// Replaces the segment of `error` by these batches, as they come from another replica.
 fn repair(log: &mut Log, error: &ReadError, batches: &[Bytes]) -> Result<(), CopyError> {

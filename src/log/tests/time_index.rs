@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::*;
 use super::{NOW, append, config, open, open_with};
-use klog_base::Millis;
 use crate::index::{IndexEntry, TimeEntry};
+use klog_base::Millis;
 use klog_record::{Batch, BatchBuilder, BatchOptions, Codec};
 
 /// Timestamps in a batch, relative to the first one. The second record has the largest timestamp.

@@ -2,8 +2,8 @@ use hyper::StatusCode;
 
 use super::OAuthUrl;
 use super::tokens::read_file;
-use klog_auth::{IssuerKeys, IssuerKeysFault};
 use crate::{HttpError, HttpRequest, Tls};
+use klog_auth::{IssuerKeys, IssuerKeysFault};
 
 /// The longest file with keys.
 const MAX_BYTES: u64 = 1 << 20;

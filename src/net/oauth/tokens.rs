@@ -17,9 +17,9 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::{HttpUrl, OAuthUrl};
+use crate::{HttpError, HttpRequest, SecurityError, Tls};
 use klog_auth::{SaslCredentials, SaslMechanism, token_lifetime};
 use klog_base::Secret;
-use crate::{HttpError, HttpRequest, SecurityError, Tls};
 
 /// A longer token fits into no message of a login.
 const MAX_TOKEN_BYTES: u64 = 256 << 10;

@@ -6,9 +6,9 @@ use tokio::time::Instant;
 
 use super::writer::Writer;
 use super::{ConnectionError, RequestConnection};
+use crate::{OAuthTokens, Security, SecurityError};
 use klog_auth::{SaslClient, SaslCredentials};
 use klog_base::ErrorCode;
-use crate::{OAuthTokens, Security, SecurityError};
 use klog_wire::SecretBytes;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use klog_wire::sasl_handshake::SaslHandshakeRequest;

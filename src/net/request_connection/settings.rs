@@ -2,8 +2,8 @@ use std::time::Duration;
 
 use bytestring::ByteString;
 
-use klog_auth::SaslCredentials;
 use crate::{OAuthTokens, Tls};
+use klog_auth::SaslCredentials;
 
 /// Settings of an outgoing connection.
 #[derive(Clone, Debug)]

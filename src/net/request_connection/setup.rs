@@ -12,8 +12,8 @@ use tokio::net::TcpStream;
 
 use super::login::{Login, LoginSource};
 use super::{AddressFamily, ConnectionError, ConnectionSettings, RequestConnection, frames};
-use klog_base::ErrorCode;
 use crate::Stream;
+use klog_base::ErrorCode;
 use klog_wire::Request;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 

@@ -20,10 +20,10 @@ use super::client_verifier::ClientVerifier;
 use super::files::{FileVersions, versions};
 use super::session::{ServerConfigs, TlsSession};
 use super::{HandshakeError, Tls, TlsSettings, context};
-use klog_auth::{Principal, PrincipalRules};
-use klog_base::{Millis, utc_time};
 use crate::SecurityError;
 use crate::security_error::explain;
+use klog_auth::{Principal, PrincipalRules};
+use klog_base::{Millis, utc_time};
 
 /// Whether a listener asks its clients for certificates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -176,15 +176,12 @@ impl ListenerTls {
     }
 
     /// The owner of a client's certificate.
-    pub(crate) fn principal(
-        &self,
-        session: &TlsSession,
-    ) -> Result<Principal, HandshakeError> {
+    pub(crate) fn principal(&self, session: &TlsSession) -> Result<Principal, HandshakeError> {
         self.owner(session.client_certificate())
     }
 
     /// As [`Self::principal`], for a handshake that has verified the certificate elsewhere.
-    pub(crate) fn owner(
+    pub fn owner(
         &self,
         certificate: Option<CertificateDer<'_>>,
     ) -> Result<Principal, HandshakeError> {

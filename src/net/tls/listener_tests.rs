@@ -12,10 +12,10 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::*;
-use klog_auth::{Principal, PrincipalRules};
-use klog_base::Millis;
 use crate::stream::{ReadHalf, WriteHalf};
 use crate::{Connection, ConnectionLimits, FileSending, FrameLimits, Listener, MemoryPool};
+use klog_auth::{Principal, PrincipalRules};
+use klog_base::Millis;
 use klog_os::Chunk;
 
 const SECOND: Duration = Duration::from_secs(10);

@@ -116,11 +116,7 @@ impl TlsSession {
 
     /// Encrypts some of the bytes and sends what the socket accepts. Returns how many were encrypted:
     /// the last ones may need [`Self::flush`] to leave.
-    pub(crate) fn write(
-        &self,
-        socket: &TcpStream,
-        parts: &[IoSlice<'_>],
-    ) -> io::Result<usize> {
+    pub(crate) fn write(&self, socket: &TcpStream, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let mut state = self.0.lock();
         state.flush(socket)?;
         let count = state.tls.writer().write_vectored(parts)?;

@@ -8,8 +8,8 @@ use p12_keystore::Pkcs12Archive;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::{TlsSource, jks, pem};
-use klog_base::{Secret, decode_properties};
 use crate::SecurityError;
+use klog_base::{Secret, decode_properties};
 
 /// A larger file is no store of certificates.
 const MAX_BYTES: u64 = 16 << 20;

@@ -14,9 +14,9 @@ use x509_parser::certificate::X509Certificate;
 
 use super::certificate::{describe_fault, matches_host, names};
 use super::{TlsVersion, version_1};
-use klog_base::{Millis, utc_time};
 use crate::SecurityError;
 use crate::security_error::refuse;
+use klog_base::{Millis, utc_time};
 
 #[derive(Debug)]
 pub(super) struct Verifier {

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use crate::authorization::{Access, Checked, Right};
 use crate::Node;
+use crate::authorization::{Access, Checked, Right};
 use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
 use klog_base::ErrorCode;
 use klog_server::Origin;
@@ -51,12 +51,12 @@ impl FetchAccess {
     }
 }
 
-    /// On a controllers' listener, this is the metadata log. A broker's handler knows the partitions of
-    /// a fetch session, which the request does not name, and checks them itself.
-    pub(super) fn authorize(_: &mut FetchRequest, access: &Access) -> Checked<FetchResponse> {
-        if !access.for_controller || access.allows_cluster(REPLICATE) {
-            return Checked::Allowed;
-        }
-        let error_code = REPLICATE.error().to_wire();
-        Checked::Refused(FetchResponse { error_code, ..Default::default() })
+/// On a controllers' listener, this is the metadata log. A broker's handler knows the partitions of
+/// a fetch session, which the request does not name, and checks them itself.
+pub(super) fn authorize(_: &mut FetchRequest, access: &Access) -> Checked<FetchResponse> {
+    if !access.for_controller || access.allows_cluster(REPLICATE) {
+        return Checked::Allowed;
     }
+    let error_code = REPLICATE.error().to_wire();
+    Checked::Refused(FetchResponse { error_code, ..Default::default() })
+}

@@ -2,8 +2,8 @@
 
 use super::read::PartitionRead;
 use super::{FetchOptions, FetchedPartition, is_urgent};
-use crate::leader_hints::{LeaderEndpoint, LeaderHints};
 use crate::Node;
+use crate::leader_hints::{LeaderEndpoint, LeaderHints};
 use klog_base::ErrorCode;
 use klog_partition::{FetchPlan, PlannedPartition, ReportedOffsets, Served};
 use klog_server::Answer;

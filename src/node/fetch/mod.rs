@@ -33,10 +33,8 @@ use self::answer::answer;
 use self::park::park;
 use self::prepare::Preparation;
 use self::read::{NotRead, PartitionRead, find, read};
-use crate::dispatch::{self, Call, Handler};
-use klog_server::{Dispatched, Origin, Refusal};
-use klog_wire::RequestHeader;
 use crate::Node;
+use crate::dispatch::{self, Call, Handler};
 use klog_base::{ErrorCode, TopicId, millis};
 use klog_net::ListenerName;
 use klog_os::steady_ms;
@@ -44,7 +42,9 @@ use klog_partition::{
     FetchPlan, FetchPosition, Partition, PartitionKey, PlannedPartition, SessionRequest, Waiter,
     WakeOn,
 };
+use klog_server::{Dispatched, Origin, Refusal};
 use klog_server::{Reply, RequestQuota};
+use klog_wire::RequestHeader;
 use klog_wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, PartitionData};
 use klog_wire::{Fields as _, Records};
 
@@ -109,7 +109,12 @@ struct FetchedPartition {
 ///
 /// # Errors
 /// The reason to close the connection.
-pub fn serve(node: &Arc<Node>, origin: Origin, header: RequestHeader, rest: Bytes) -> Result<Dispatched, Refusal> {
+pub fn serve(
+    node: &Arc<Node>,
+    origin: Origin,
+    header: RequestHeader,
+    rest: Bytes,
+) -> Result<Dispatched, Refusal> {
     let handler = Handler { repetitions: |_| 0, authorize: access::authorize, handle };
     dispatch::handle(node, origin, header, rest, handler)
 }
@@ -245,14 +250,19 @@ fn plan(
     node.fetch_sessions.plan(request, positions, &forgotten)
 }
 
-    /// Has the partition wake the fetch at its next change. Do this before reading it, so that no
-    /// change in between is missed.
-    fn watch(planned: &mut PlannedPartition, partition: &Partition, changes: &Arc<Waiter>, options: &FetchOptions) {
-        if !planned.is_watched {
-            partition.wait(changes, planned.number, options.wakes_on());
-            planned.is_watched = true;
-        }
+/// Has the partition wake the fetch at its next change. Do this before reading it, so that no
+/// change in between is missed.
+fn watch(
+    planned: &mut PlannedPartition,
+    partition: &Partition,
+    changes: &Arc<Waiter>,
+    options: &FetchOptions,
+) {
+    if !planned.is_watched {
+        partition.wait(changes, planned.number, options.wakes_on());
+        planned.is_watched = true;
     }
+}
 
 /// Reads all partitions of a plan, and watches them for a session. Also returns the
 /// preparation that some of them need first.

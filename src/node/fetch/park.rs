@@ -9,6 +9,7 @@ use super::prepare::{Preparation, prepare};
 use super::read::{NotRead, PartitionRead, find, read};
 use super::{
     FetchOptions, FetchedPartition, MANY_PARTITIONS, collect, is_complete, is_unknown, is_urgent,
+    watch,
 };
 use crate::Node;
 use klog_partition::FetchPlan;

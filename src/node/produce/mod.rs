@@ -30,12 +30,10 @@ use self::transaction::{
     AddedPartitions, error_for_version, partitions_to_add, transaction_version,
 };
 use self::validation::{one_batch, validate};
+use crate::Node;
+use crate::dispatch::{self, Call, Handler};
 use crate::leader_hints::LeaderHints;
 use crate::partition_lookup;
-use crate::dispatch::{self, Call, Handler};
-use klog_server::{Dispatched, Origin, Refusal};
-use klog_wire::RequestHeader;
-use crate::Node;
 use klog_base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
 use klog_coordinator::{
     Admission, InTransaction, PendingAdmission, TxnRefusal, begin_verification,
@@ -45,8 +43,10 @@ use klog_net::ListenerName;
 use klog_partition::{Appended, Partition, TopicLogs, Unacknowledged};
 use klog_record::{Batch, Checked, Codec};
 use klog_server::Reply;
+use klog_server::{Dispatched, Origin, Refusal};
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Records;
+use klog_wire::RequestHeader;
 use klog_wire::produce::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceRequest, ProduceResponse,
     TopicProduceResponse,
@@ -73,26 +73,31 @@ struct Outcome {
 ///
 /// # Errors
 /// The reason to close the connection.
-pub fn serve(node: &Arc<Node>, origin: Origin, header: RequestHeader, rest: Bytes) -> Result<Dispatched, Refusal> {
+pub fn serve(
+    node: &Arc<Node>,
+    origin: Origin,
+    header: RequestHeader,
+    rest: Bytes,
+) -> Result<Dispatched, Refusal> {
     let handler = Handler { repetitions: |_| 0, authorize: guard::authorize, handle };
     dispatch::handle(node, origin, header, rest, handler)
 }
 
 fn handle(call: Call<ProduceRequest>) -> Reply<ProduceResponse> {
     let effort = if call.origin.offloaded { usize::MAX } else { LIGHT_BYTES };
-    serve(Work::new(call), effort)
+    proceed(Work::new(call), effort)
 }
 
-fn serve(mut work: Work, effort: usize) -> Reply<ProduceResponse> {
+fn proceed(mut work: Work, effort: usize) -> Reply<ProduceResponse> {
     if work.run(effort) {
         return work.reply();
     }
     match work.asked.take() {
-        None => Reply::Offload(Box::new(move || serve(work, usize::MAX))),
+        None => Reply::Offload(Box::new(move || proceed(work, usize::MAX))),
         Some((guard, answer)) => Reply::Blocked(Box::pin(async move {
             let answer = answer.await;
             work.answered.set(Some((guard, answer)));
-            serve(work, effort)
+            proceed(work, effort)
         })),
     }
 }

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 
 use super::rng::Rng;
-use klog_base::Millis;
 use crate::{Clock, Entropy};
+use klog_base::Millis;
 
 /// A clock that stands still between calls to `advance_us`. Clones share their time.
 #[derive(Clone, Debug)]

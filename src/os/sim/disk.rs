@@ -13,10 +13,10 @@ use super::content::Content;
 use super::faults::{Cut, Faults, Latency, draw_fate, eio, enospc};
 use super::rng::Rng;
 use super::tree::{Folder, Id, Node, Tree};
-use klog_base::Millis;
 use crate::{
     Clock, Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Space,
 };
+use klog_base::Millis;
 
 /// A disk in memory. Clones share their content.
 #[derive(Clone, Debug)]

@@ -22,4 +22,3 @@ pub fn evict<T>(file: &File, miss: impl Fn() -> Option<T>) -> Option<T> {
         assert!(Instant::now() < end, "the file stays in the page cache");
     }
 }
-

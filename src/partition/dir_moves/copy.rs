@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use super::FutureLog;
+use crate::local::Partition;
 use klog_base::{Millis, with_causes};
 use klog_log::{AppendError, Read, ReadError, StorageError};
-use crate::local::Partition;
 use klog_replica::{Applied, ApplyError, CopyStep, FutureReplica, LogBounds};
 
 /// The state of the copy after a round.

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::Partitions;
-use klog_base::{LeaderEpoch, Millis, Offset};
-use klog_log::{self as log, AppendInfo, EndTxn, Log, VerificationGuard};
 use crate::local::Partition;
 use crate::unacknowledged::Unacknowledged;
+use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_log::{self as log, AppendInfo, EndTxn, Log, VerificationGuard};
 use klog_record::{Batch, Checked};
 use klog_replica::AppendError;
 

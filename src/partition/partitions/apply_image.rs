@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use super::lost_replica::Loss;
 use super::{Partitions, Slot, TopicLogs, recovery_totals};
+use crate::local::Partition;
 use klog_base::{
     LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
 };
@@ -15,7 +16,6 @@ use klog_log::{OpenError, RecoveryReport};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
 use klog_os::steady_ms;
-use crate::local::Partition;
 use klog_replica::{Assignment, Transition};
 
 /// The most topics named in one log line.

@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use super::Partitions;
 use super::folders::LOST;
+use crate::local::Partition;
 use klog_base::{PartitionIndex, TopicId, TopicPartition, with_causes};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{ReplicaDir, Topic};
 use klog_os::steady_ms;
-use crate::local::Partition;
 
 /// If all disks are full, the leadership moves no more often than this.
 const HAND_OVER_PAUSE_MS: i64 = 10_000;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::{Partitions, Slot, TopicLogs};
+use crate::local::Partition;
 use klog_base::{PartitionIndex, TopicPartition};
 use klog_meta::Image;
-use crate::local::Partition;
 
 impl Partitions {
     /// Deletes the replica of a partition that was moved to other brokers.

@@ -126,11 +126,11 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+    use crate::partitions::Replication;
     use klog_base::{PartitionIndex, TopicName};
     use klog_config::TopicConfig;
     use klog_log::{FileCache, LogDir};
     use klog_os::Os;
-    use crate::partitions::Replication;
 
     const TOPIC: TopicId = TopicId([7; 16]);
     const DIRS: [TopicId; 2] = [TopicId([8; 16]), TopicId([9; 16])];

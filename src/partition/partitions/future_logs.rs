@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::{Partitions, Slot};
+use crate::future_log::FutureLog;
+use crate::local::Partition;
 use klog_base::{ErrorCode, TopicId, TopicPartition, with_causes};
 use klog_log::{FutureFolder, LogDir, StorageError};
 use klog_meta::{Image, ReplicaDir};
-use crate::future_log::FutureLog;
-use crate::local::Partition;
 
 /// The most directories that are remembered for partitions that do not exist.
 const MAX_CHOSEN: usize = 100_000;

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::Partitions;
+use crate::local::Partition;
 use klog_base::{Offset, TopicPartition, with_causes};
 use klog_log::file_names::REPLICATION_CHECKPOINT;
 use klog_log::{Checkpoint, LogDir, PartitionOffsets, read_offsets, write_offsets};
 use klog_os::Disk;
-use crate::local::Partition;
 
 /// The stored high watermarks.
 #[derive(Debug, Default)]

@@ -7,10 +7,10 @@ use arc_swap::ArcSwap;
 use tokio::sync::mpsc;
 
 use super::Partitions;
+use crate::local::Partition;
 use klog_base::ErrorCode;
 use klog_meta::{Image, ReplicaDir};
 use klog_os::steady_ms;
-use crate::local::Partition;
 use klog_replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};
 
 /// A change of in-sync replicas to ask the controller for.

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::Partitions;
+use crate::local::Partition;
 use klog_base::{Millis, PartitionIndex, TopicId, TopicPartition, with_causes};
 use klog_log::{LogOffsets, TrashFolder};
 use klog_meta::{Image, Topic};
-use crate::local::Partition;
 
 /// A broker outwaits the controller, whose clock may differ. It cannot wait for the entry's removal,
 /// because a controller of Apache Kafka may have taken over.

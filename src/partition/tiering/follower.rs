@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Release};
 
 use super::{TieredReplica, Tiering};
+use crate::local::Partition;
 use klog_base::Offset;
 use klog_log::StorageError;
-use crate::local::Partition;
 use klog_remote::{Pages, RemoteError};
 use klog_replica::FetchPosition;
 

@@ -6,11 +6,11 @@ use futures_util::future::try_join_all;
 use tokio::sync::{MappedMutexGuard, MutexGuard};
 
 use super::{TieredReplica, Tiering};
+use crate::local::Partition;
+use crate::retention::DeletionReport;
 use klog_base::{LeaderEpoch, Offset, millis};
 use klog_log::{Deletion, StorageError, Upload};
 use klog_os::steady_ms;
-use crate::local::Partition;
-use crate::retention::DeletionReport;
 use klog_remote::{
     Archive, ArchiveRules, BLOCK_BYTES, LocalLog, Manifest, RemoteError, Retention, write_segment,
 };

@@ -7,10 +7,10 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 
 use super::{TieredReplica, Tiering};
+use crate::local::Partition;
 use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset};
 use klog_log::TimedOffset;
 use klog_os::steady_ms;
-use crate::local::Partition;
 use klog_remote::{Manifest, RemoteBatches, RemoteError, View};
 
 /// The pause before a parked fetch asks a failing store again.

@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use super::{TieredReplica, Tiering};
+use crate::retention::{DeletionReport, delete_expired};
 use klog_base::millis;
 use klog_log::Deletion;
 use klog_os::steady_ms;
-use crate::retention::{DeletionReport, delete_expired};
 use klog_remote::RemoteError;
 
 /// The pause after a first failure. It doubles up to the interval.

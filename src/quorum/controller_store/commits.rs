@@ -3,12 +3,12 @@
 use super::decisions::{Committed, Decisions};
 use super::member::{Member, failed};
 use super::{Decided, Reply};
-use klog_base::{ErrorCode, Offset, with_causes};
-use klog_log::AppendError;
-use klog_meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
 use crate::load::{first_records, in_batches};
 use crate::replay::{ApplyError, apply_batch};
 use crate::{StartError, SubmitError};
+use klog_base::{ErrorCode, Offset, with_causes};
+use klog_log::AppendError;
+use klog_meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
 use klog_raft::{Input, KRAFT_VERSIONS};
 use klog_record::control::ControlRecord;
 

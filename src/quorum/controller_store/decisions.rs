@@ -4,9 +4,9 @@
 use std::collections::VecDeque;
 
 use super::{Decided, Reply, not_active};
+use crate::SubmitError;
 use klog_base::Offset;
 use klog_meta::{Answer, Image};
-use crate::SubmitError;
 
 pub struct Decisions {
     /// The image with all decisions.

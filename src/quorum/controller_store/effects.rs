@@ -7,10 +7,10 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::member::Member;
+use crate::{StartError, snapshot};
 use klog_base::{ErrorCode, with_causes};
 use klog_meta::Image;
 use klog_os::steady_ms;
-use crate::{StartError, snapshot};
 use klog_raft::{
     AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,
 };

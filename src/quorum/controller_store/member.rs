@@ -10,10 +10,6 @@ use tokio::sync::{oneshot, watch};
 
 use super::decisions::Decisions;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
-use klog_base::{LeaderEpoch, Offset, Protection, with_causes};
-use klog_log::LogDir;
-use klog_meta::{Image, MetadataRecord};
-use klog_os::{Os, steady_ms};
 use crate::load::Loaded;
 use crate::memory::{Memory, is_rejoining};
 use crate::metadata_log::MetadataLog;
@@ -21,6 +17,10 @@ use crate::peers::{PeerEvent, Peers};
 use crate::published::Published;
 use crate::start_error::end_process;
 use crate::{StartError, SubmitError, TWIN};
+use klog_base::{LeaderEpoch, Offset, Protection, with_causes};
+use klog_log::LogDir;
+use klog_meta::{Image, MetadataRecord};
+use klog_os::{Os, steady_ms};
 use klog_raft::{Caller, Input, Raft, Response, Stored, VoterHistory};
 use klog_record::control::Voter;
 

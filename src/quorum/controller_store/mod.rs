@@ -26,11 +26,11 @@ use super::observer::{ControllerLink, submit};
 use super::published::Published;
 use super::start_error::StartError;
 use super::{MetadataStore, Status, SubmitError, Submitted};
+use crate::peers::PeerEvent;
 use klog_base::{ErrorCode, TopicId};
 use klog_log::{LogDir, StorageError};
 use klog_meta::{Answer, Command, Refused};
 use klog_os::Os;
-use crate::peers::PeerEvent;
 use klog_raft::{QuorumIdentity, Request, Response};
 use member::Member;
 

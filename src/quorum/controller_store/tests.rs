@@ -1,14 +1,14 @@
 use std::path::Path;
 
 use super::*;
+use crate::format_with;
+use crate::snapshot::{self, Content, SnapshotId};
 use klog_base::{BrokerId, Millis};
 use klog_log::{FileCache, OpenError};
 use klog_meta::Image;
 use klog_meta::records::cluster::FeatureLevelRecord;
 use klog_meta::records::nodes::RegisterBrokerRecord;
 use klog_meta::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
-use crate::format_with;
-use crate::snapshot::{self, Content, SnapshotId};
 use klog_record::control::ControlRecord;
 
 fn start(folder: &Path) -> (LogDir, Result<ControllerStore, StartError>) {
@@ -197,9 +197,9 @@ fn version_and_voters_of_the_quorum_outlive_snapshots() {
 /// A controller of Kafka may stop within a change of several batches.
 #[test]
 fn open_transaction_of_an_earlier_leader_is_aborted() {
+    use crate::metadata_log::MetadataLog;
     use klog_meta::MetadataRecord;
     use klog_meta::records::topics::TopicRecord;
-    use crate::metadata_log::MetadataLog;
     let folder = tempfile::tempdir().unwrap();
     let os = Os::real();
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -225,8 +225,8 @@ fn open_transaction_of_an_earlier_leader_is_aborted() {
 /// snapshots removed both.
 #[test]
 fn snapshot_is_not_due_before_more_is_committed() {
-    use klog_base::LeaderEpoch;
     use crate::metadata_log::MetadataLog;
+    use klog_base::LeaderEpoch;
     let folder = tempfile::tempdir().unwrap();
     let os = Os::real();
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -255,8 +255,8 @@ impl klog_os::Clock for BusyClock {
 
 #[test]
 fn time_index_has_the_timestamp_of_the_record() {
-    use klog_base::LeaderEpoch;
     use crate::metadata_log::MetadataLog;
+    use klog_base::LeaderEpoch;
     let folder = tempfile::tempdir().unwrap();
     let os = Os { clock: Arc::new(BusyClock(1000.into())), ..Os::real() };
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klog_net::ConnectionSettings;
 use crate::survey::ask;
+use klog_net::ConnectionSettings;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
+use crate::published::Leader;
 use klog_base::ErrorCode;
 use klog_net::{ConnectionError, ConnectionSettings, Link};
-use crate::published::Leader;
 use klog_wire::Request;
 use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
 use klog_wire::alter_partition::AlterPartitionRequest;

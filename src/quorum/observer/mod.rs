@@ -19,12 +19,12 @@ use super::peers::{PeerEvent, Peers};
 use super::published::Published;
 use super::start_error::end_process;
 use super::{MetadataStore, StartError, Status, Submitted};
+use follower::Follower;
 use klog_base::{BrokerId, TopicId, millis};
 use klog_meta::Command;
 use klog_net::ConnectionSettings;
 use klog_os::{Os, steady_ms};
 use klog_raft::QuorumIdentity;
-use follower::Follower;
 
 #[derive(Clone, Debug)]
 pub struct ObserverSettings {

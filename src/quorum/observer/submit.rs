@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::controller_link::{ControllerError, ControllerLink};
-use klog_base::{ErrorCode, TopicId};
-use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
 use crate::SubmitError;
 use crate::published::Published;
+use klog_base::{ErrorCode, TopicId};
+use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
 use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
 use klog_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreatableTopicResult,

@@ -6,8 +6,8 @@ use super::{
     QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, listeners, node_endpoints, only,
     receiver,
 };
-use klog_base::{LeaderEpoch, Offset, TopicId};
 use crate::{Body, LogEnd, ReplicaKey, Request, Response, Vote};
+use klog_base::{LeaderEpoch, Offset, TopicId};
 use klog_wire::begin_quorum_epoch::{
     self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse,
 };

@@ -2,8 +2,8 @@
 //! and their responses do not name the leader.
 
 use super::{QuorumApi, QuorumIdentity, leader_id, listeners};
-use klog_base::LeaderEpoch;
 use crate::{Body, ReplicaKey, Request, Response};
+use klog_base::LeaderEpoch;
 use klog_record::control::Voter;
 use klog_wire::UnknownTags;
 use klog_wire::add_raft_voter::{self as add, AddRaftVoterRequest, AddRaftVoterResponse};

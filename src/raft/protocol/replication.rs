@@ -1,10 +1,10 @@
 //! Fetch and FetchSnapshot of the metadata log.
 
 use super::{QuorumApi, QuorumIdentity, TOPIC, leader_endpoint, leader_id, node_endpoints, only};
-use klog_base::{LeaderEpoch, Offset, TopicId};
 use crate::{
     Body, Chunk, ErrorCode, Fetch, FetchSnapshot, Fetched, LogEnd, ReplicaKey, Request, Response,
 };
+use klog_base::{LeaderEpoch, Offset, TopicId};
 use klog_wire::Records;
 use klog_wire::fetch::{
     self, FetchPartition, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse,

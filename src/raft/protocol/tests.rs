@@ -1,8 +1,8 @@
 use bytes::Bytes;
 
 use super::*;
-use klog_base::Offset;
 use crate::{Chunk, Endpoints, Fetch, FetchSnapshot, Fetched, LogEnd, Vote};
+use klog_base::Offset;
 use klog_record::control::Voter;
 use klog_wire::add_raft_voter::AddRaftVoterRequest;
 use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;

@@ -4,10 +4,10 @@ use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
 use super::{ApiError, Outcome, Request};
-use klog_auth::Operation;
 use crate::imports::{context_of, qualified};
 use crate::state::Version;
 use crate::{Mode, State};
+use klog_auth::Operation;
 
 const MAX_SUBJECT_BYTES: usize = 1000;
 

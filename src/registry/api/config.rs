@@ -4,10 +4,10 @@ use serde_json::{Map, Value, json};
 
 use super::call::Call;
 use super::{ApiError, Outcome};
-use klog_auth::Operation::{AlterConfigs, Describe};
 use crate::Mode;
 use crate::records::Change;
 use crate::settings::Config;
+use klog_auth::Operation::{AlterConfigs, Describe};
 
 impl Call<'_> {
     /// Every client may read the registry's own settings: they apply to its subjects.

@@ -5,9 +5,9 @@ use serde_json::Value;
 
 use super::call::Call;
 use super::{ApiError, Outcome};
-use klog_auth::Operation::Delete;
 use crate::records::Change;
 use crate::state::Version;
+use klog_auth::Operation::Delete;
 
 impl Call<'_> {
     pub fn delete_version(&self, subject: &str, at: &str) -> Result<Outcome, ApiError> {

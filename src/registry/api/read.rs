@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 
 use super::call::{Call, decoded};
 use super::{ApiError, Body, Outcome};
-use klog_auth::Operation::Describe;
 use crate::imports::{context_of, qualified};
 use crate::state::Version;
+use klog_auth::Operation::Describe;
 
 type Answer = Result<Outcome, ApiError>;
 

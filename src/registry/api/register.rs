@@ -5,11 +5,11 @@ use serde_json::{Value, json};
 
 use super::call::Call;
 use super::{ApiError, Outcome};
-use klog_auth::Operation::{AlterConfigs, Describe, Write};
 use crate::imports::{context_of, qualified};
 use crate::records::{Change, VersionValue};
 use crate::state::Version;
 use crate::{Definition, Level, Mode};
+use klog_auth::Operation::{AlterConfigs, Describe, Write};
 use klog_schema::limits::{MAX_IMPORTS, MAX_REASONS, MAX_SCHEMA_BYTES};
 use klog_schema::{InvalidSchema, Schema};
 

@@ -1,9 +1,9 @@
 use serde_json::{Value, json};
 
 use super::{Body, Request, Resource, Rights, answer};
-use klog_auth::Operation;
 use crate::State;
 use crate::records::Change;
+use klog_auth::Operation;
 
 /// Allows everything, or reading and writing one topic.
 struct OnlyTopic(Option<&'static str>);

@@ -13,8 +13,8 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 
 use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Version};
-use klog_config::BucketUrl;
 use crate::RemoteError;
+use klog_config::BucketUrl;
 
 /// Conditional writes in a folder lock this file in it.
 const LOCK: &str = ".lock";

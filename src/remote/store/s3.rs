@@ -17,10 +17,10 @@ use object_store::{
 };
 
 use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Version};
+use crate::RemoteError;
 use klog_base::shortened;
 use klog_config::{BucketUrl, RemoteConfig};
 use klog_net::{HttpPool, PoolError, Tls, TlsSettings};
-use crate::RemoteError;
 
 /// The variables by which AWS gives a pod or a container its role.
 const ROLE_VARIABLES: [(&str, Key); 6] = [
@@ -56,8 +56,7 @@ impl S3 {
         }
         let endpoint = config.endpoint.clone().or_else(|| variable("AWS_ENDPOINT_URL_S3"));
         if let Some(endpoint) = endpoint.or_else(|| variable("AWS_ENDPOINT_URL")) {
-            if !matches!(klog_net::OAuthUrl::parse(&endpoint), Ok(klog_net::OAuthUrl::Http(_)))
-            {
+            if !matches!(klog_net::OAuthUrl::parse(&endpoint), Ok(klog_net::OAuthUrl::Http(_))) {
                 return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
             }
             builder = builder.with_endpoint(endpoint);

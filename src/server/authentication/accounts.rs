@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{SaslListeners, SaslSettings, TokenLogins};
+use crate::Server;
 use klog_auth::{
     Accounts, DEFAULT_ITERATIONS, DelegationOwner, SaslMechanism, ScramCredential, TokenFault,
     TokenOwner,
@@ -12,7 +13,6 @@ use klog_meta::Image;
 use klog_net::ListenerName;
 use klog_os::Os;
 use klog_quorum::MetadataStore;
-use crate::Server;
 
 /// The accounts of a listener for PLAIN, and those in the metadata for SCRAM.
 pub struct BrokerAccounts {

@@ -32,9 +32,7 @@ use klog_os::Chunk;
 use klog_wire::api_versions::ApiVersionsRequest;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use klog_wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
-use klog_wire::{
-    DecodeError, EncodeError, Request, RequestHeader, SecretBytes, decode_client_id,
-};
+use klog_wire::{DecodeError, EncodeError, Request, RequestHeader, SecretBytes, decode_client_id};
 
 /// A client has so long from its connection to the end of its login.
 pub const LOGIN_TIME: Duration = Duration::from_secs(10);

@@ -8,10 +8,10 @@ use bytestring::ByteString;
 use parking_lot::Mutex;
 
 use super::{ClientQuotas, Throttle, Used};
+use crate::reply::Reply;
 use klog_auth::Principal;
 use klog_os::steady_ms;
 use klog_quota::{QuotaKey, Windows};
-use crate::reply::Reply;
 use klog_wire::add_partitions_to_txn::AddPartitionsToTxnRequest;
 use klog_wire::produce::ProduceRequest;
 use klog_wire::write_txn_markers::WriteTxnMarkersRequest;
@@ -234,8 +234,8 @@ impl RequestQuota {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_config::BrokerConfig;
     use crate::quotas::image_with;
+    use klog_config::BrokerConfig;
     use klog_wire::fetch::FetchResponse;
 
     /// A client's first request, with one quota for each user.

@@ -1,12 +1,12 @@
 //! Batches as producers send them, and as the log stores them.
 
+use bytes::Bytes;
 use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_os::sim::Rng;
 use klog_record::{
     Batch, BatchBuilder, BatchOptions, BatchProducer, Checked, Codec, HEADER_LEN, Limits, Scratch,
     Stamp, validate_produced,
 };
-use bytes::Bytes;
 
 /// A valid batch before its append.
 #[derive(Clone, Debug)]

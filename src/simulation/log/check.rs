@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use klog_base::{Millis, Offset};
 use klog_log::{Log, ReadError};
 use klog_record::{records, split_batches};
-use bytes::Bytes;
 
 use super::history::StoredBatch;
 use super::world::{FOLDER, World, partition};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use klog_record::Batch;
 use bytes::Bytes;
+use klog_record::Batch;
 
 /// A batch as the log stores it.
 #[derive(Clone, PartialEq, Eq, Debug)]

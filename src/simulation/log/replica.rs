@@ -3,11 +3,11 @@
 
 use std::collections::VecDeque;
 
+use bytes::Bytes;
 use klog_base::{LeaderEpoch, Offset};
 use klog_log::AppendError;
 use klog_os::Clock as _;
 use klog_record::BatchProducer;
-use bytes::Bytes;
 
 use super::batches;
 use super::history::StoredBatch;

@@ -4,6 +4,8 @@ use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::report::Simulated;
+use crate::{Counts, Finding, Trace};
 use klog_base::{LeaderEpoch, Millis, PartitionIndex, TopicId, TopicName, TopicPartition};
 use klog_config::TopicConfig;
 use klog_log::{
@@ -12,8 +14,6 @@ use klog_log::{
 };
 use klog_os::Clock as _;
 use klog_os::sim::{Faults, Rng, SimOs};
-use crate::report::Simulated;
-use crate::{Counts, Finding, Trace};
 
 use super::history::History;
 use super::replica::Replicas;

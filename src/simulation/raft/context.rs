@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use crate::{Counts, Simulation, Trace};
 use klog_base::{LeaderEpoch, Offset};
 use klog_os::sim::Rng;
 use klog_raft::{Failure, NodeId, Request, RequestId, Response, VoterSet};
 use klog_record::control::{ControlRecord, Voter};
-use crate::{Counts, Simulation, Trace};
 
 use super::checker::Checker;
 use super::disk::{Batch, Snapshot};

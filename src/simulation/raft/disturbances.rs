@@ -1,8 +1,8 @@
 //! Faults at random times, an administrator who changes the voters, and the end of all faults.
 
+use crate::Quality;
 use klog_raft::{Caller, Input, NodeId, ReplicaKey, Request};
 use klog_record::control::Voter;
-use crate::Quality;
 
 use super::context::Event;
 use super::node::Node;

@@ -1,8 +1,8 @@
 //! The settings of a run, and the protections that it may lack.
 
+use crate::Quality;
 use klog_os::sim::Rng;
 use klog_raft::NodeId;
-use crate::Quality;
 
 use super::ambushes::Ambush;
 

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
+use bytes::Bytes;
 use klog_base::{ErrorCode, LeaderEpoch, Offset};
 use klog_raft::{
     AppendedBatch, Body, Chunk, Fetched, Input, LogEnd, Read, Response, Role, Vote, VoterSet,
 };
 use klog_record::control::ControlRecord;
-use bytes::Bytes;
 
 use super::context::Shared;
 use super::disk::{Batch, Snapshot};

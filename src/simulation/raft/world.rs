@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
+use crate::report::Simulated;
+use crate::{Counts, Finding, Trace};
 use klog_base::{Offset, TopicId};
 use klog_raft::{Input, NodeId, Role};
 use klog_record::control::{ControlRecord, Voter};
-use crate::report::Simulated;
-use crate::{Counts, Finding, Trace};
 
 use super::checker::{Invariant, Violation};
 use super::context::{Event, Shared};

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 
+use crate::Finding;
 use klog_base::{LeaderEpoch, Offset};
 use klog_record::split_batches;
 use klog_remote::{Entry, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex};
-use crate::Finding;
 
 pub struct Checker {
     /// The partition's folder in a store that answers at once.

@@ -10,14 +10,14 @@ use parking_lot::Mutex;
 use super::checker::{Checker, broken};
 use super::replica::{Replica, Shared};
 use super::store::{Operation, Request, SimStore, list};
+use crate::log::batches;
+use crate::report::{Report, Simulated, observe};
+use crate::{Counts, Finding, Trace};
 use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_config::BucketUrl;
 use klog_os::sim::Rng;
 use klog_record::BatchOptions;
 use klog_remote::{ArchiveRules, RemoteFolder, Sabotage};
-use crate::log::batches;
-use crate::report::{Report, Simulated, observe};
-use crate::{Counts, Finding, Trace};
 
 const STEPS: usize = 3000;
 /// Without faults, so many hundred steps upload and sweep everything.

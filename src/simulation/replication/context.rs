@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::{Counts, Simulation, Trace};
 use klog_os::sim::Rng;
 use klog_replica::ReplicationLimits;
-use crate::{Counts, Simulation, Trace};
 
 use super::checker::Checker;
 use super::messages::{Event, FIRST_CLIENT, Produced, Response};

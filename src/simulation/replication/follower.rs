@@ -1,9 +1,9 @@
 //! A follower's side: it fetches, and applies the responses.
 
+use bytes::Bytes;
 use klog_base::{ErrorCode, Offset};
 use klog_log::LogSlice;
 use klog_replica::{Applied, FetchPosition, LeaderData, Role};
-use bytes::Bytes;
 
 use super::checker::{Invariant, Observed};
 use super::context::Context;

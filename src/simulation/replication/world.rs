@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use klog_record::Batch;
 use crate::report::Simulated;
 use crate::{Counts, Finding, Quality, Trace};
+use klog_record::Batch;
 
 use super::checker::{Invariant, Violation};
 use super::consumer::Consumer;

@@ -10,9 +10,9 @@ use regex::bytes::Regex;
 use crate::client_args::ClientArgs;
 use crate::exit::{Hint as _, usage};
 use crate::output::RecordFormat;
-use klog_text::{Template};
 use crate::schemas::{DecodeArgs, RegistryArgs};
 use crate::values;
+use klog_text::Template;
 
 /// Print the records of topics
 ///

@@ -2,7 +2,7 @@
 
 use regex::bytes::Regex;
 
-use klog_text::{RecordView};
+use klog_text::RecordView;
 
 /// Patterns that a record must match.
 #[derive(Clone, Debug, Default)]

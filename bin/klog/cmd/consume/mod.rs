@@ -19,10 +19,10 @@ use crate::connect::{self, Properties};
 use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
 use crate::output::RecordFormat;
-use klog_text::{Plain};
-use klog_query::{Query};
 use crate::schemas::Decoder;
 use crate::signals::Signals;
+use klog_query::Query;
+use klog_text::Plain;
 
 pub use args::Args;
 use args::{Commit, IsolationName, Reset};

@@ -9,10 +9,10 @@ use klog_record::TimestampType;
 use super::filter::Filter;
 use crate::exit::advise;
 use crate::output::{Stdout, count, is_narrow, local_time, message, note, table};
-use klog_text::{Plain, RecordView, Template, write_json};
-use klog_query::{Query, QueryInput};
-use klog_base::{printable};
 use crate::schemas::{Decoder, is_framed};
+use klog_base::printable;
+use klog_query::{Query, QueryInput};
+use klog_text::{Plain, RecordView, Template, write_json};
 
 /// klog prints a table after this many rows, so that endless reading needs little memory.
 const TABLE_ROWS: usize = 1000;

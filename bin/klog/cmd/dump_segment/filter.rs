@@ -4,8 +4,8 @@ use klog_forensics::ScannedBatch;
 use regex::bytes::Regex;
 
 use super::Args;
-use klog_text::{RecordView};
 use crate::values::{self, Span};
+use klog_text::RecordView;
 
 #[derive(Clone, Debug)]
 pub struct Filter {

@@ -21,8 +21,8 @@ use super::verify::threads;
 use super::{Args, follow};
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::Progress;
-use klog_text::{RecordView};
 use crate::schemas::Decoder;
+use klog_text::RecordView;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();

@@ -3,9 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use klog_forensics::repair::{
-    Options, RepairError, RepairedPartition, repair_in_place, repair_to,
-};
+use klog_forensics::repair::{Options, RepairError, RepairedPartition, repair_in_place, repair_to};
 use klog_os::Os;
 use serde::Serialize;
 

@@ -9,8 +9,8 @@ use klog_client::{CommittedOffset, GroupOffsets};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::Hint as _;
-use klog_text::{explain_json_error};
 use crate::values;
+use klog_text::explain_json_error;
 
 /// Limit for a line. Brokers limit the metadata of an offset to 4 KiB by default.
 const LINE_BYTES: u64 = 1 << 20;

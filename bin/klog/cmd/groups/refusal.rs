@@ -7,7 +7,7 @@ use klog_client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
 
 use crate::connect::explain;
 use crate::exit::advise;
-use klog_base::{printable};
+use klog_base::printable;
 
 /// Members that a hint names.
 const NAMED: usize = 3;

@@ -13,10 +13,10 @@ use super::page::Settings;
 use super::report::Test;
 use crate::connect::Properties;
 use crate::exit::{Hint as _, usage};
-use klog_text::lines::{Lines, TextStream};
 use crate::output::ListFormat;
 use crate::producer_args::ProducerArgs;
 use crate::values;
+use klog_text::lines::{Lines, TextStream};
 
 /// The duration of a test without --records and --duration.
 const DEFAULT_DURATION: Duration = Duration::from_secs(10);

@@ -68,17 +68,17 @@ impl Case {
     /// Writes the records that a reading case needs.
     ///
     /// # Errors
-    /// See [`perf::produce`].
+    /// See [`klog_perf::produce`].
     pub async fn fill(self, client: &Client, topic: &TopicName) -> Result<Run, Failure> {
         let records = Some(self.records_to_read());
         let length = RunLength { warm_up: Duration::ZERO, records, duration: None };
-        perf::produce(std::slice::from_ref(client), &self.load(topic, length)).await
+        klog_perf::produce(std::slice::from_ref(client), &self.load(topic, length)).await
     }
 
     /// Starts the case with one client for writing and one for reading.
     ///
     /// # Errors
-    /// See [`perf::produce`], [`perf::consume`] and [`perf::end_to_end`].
+    /// See [`klog_perf::produce`], [`klog_perf::consume`] and [`klog_perf::end_to_end`].
     pub async fn start(
         self,
         [writer, reader]: &[Client; 2],
@@ -96,15 +96,15 @@ impl Case {
             let records = Some(self.records_to_read());
             let length = RunLength { warm_up: Duration::ZERO, records, duration: None };
             let load = ConsumeLoad { topic: topic.clone(), partitions, consumer, length };
-            return perf::consume(readers, &load).await;
+            return klog_perf::consume(readers, &load).await;
         }
         let produce = self.load(topic, length);
         match self {
             Case::EndToEnd10k => {
                 let load = EndToEndLoad { produce, partitions, consumer };
-                perf::end_to_end(writers, readers, &load).await
+                klog_perf::end_to_end(writers, readers, &load).await
             }
-            _ => perf::produce(writers, &produce).await,
+            _ => klog_perf::produce(writers, &produce).await,
         }
     }
 

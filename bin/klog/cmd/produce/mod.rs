@@ -14,18 +14,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klog_client::{
-    Admin, Client, ClientConfig, ProducerConfig, Role, Totals, partitioner_by_name,
-};
+use klog_client::{Admin, Client, ClientConfig, ProducerConfig, Role, Totals, partitioner_by_name};
 use klog_registry::client::RegistryClient;
 
 use crate::connect::{self, Properties, explain};
 use crate::exit::{Ended, advise, usage};
-use klog_text::lines::Lines;
 use crate::logging::{self, LogArgs};
 use crate::output::{Progress, count, message};
 use crate::reach;
 use crate::signals::{Signals, over_echo};
+use klog_text::lines::Lines;
 
 use any_producer::AnyProducer;
 pub use args::Args;

@@ -8,8 +8,8 @@ use memchr::memmem;
 
 use super::args::{Args, Input};
 use super::encode::{Encoders, take_json};
-use klog_text::{Timestamp, explain_json_error, parse_json};
 use crate::values;
+use klog_text::{Timestamp, explain_json_error, parse_json};
 
 /// The places in [`Encoders`].
 const KEY: usize = 0;

@@ -12,9 +12,9 @@ use serde::Serialize;
 
 use super::Common;
 use crate::output::{ListFormat, Row, Rows, Stdout};
-use klog_query::{indented};
-use klog_base::{printable};
 use crate::schemas::{SubjectVersion, explain};
+use klog_base::printable;
+use klog_query::indented;
 
 /// List the subjects, or the versions of one subject
 #[derive(clap::Args, Debug)]

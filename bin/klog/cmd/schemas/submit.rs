@@ -11,8 +11,8 @@ use serde_json::json;
 use super::Common;
 use crate::admin_args::Change;
 use crate::output::{ListFormat, Outcome, Stdout};
-use klog_base::{printable};
 use crate::schemas::{NamedSource, SchemaFile, SubjectVersion, explain};
+use klog_base::printable;
 
 /// Register a schema as the next version of a subject
 ///

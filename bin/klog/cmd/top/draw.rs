@@ -12,7 +12,7 @@ use super::figures::{Figures, HISTORY};
 use super::sheet::{Cell, Sheet, sparkline};
 use super::view::{Page, View};
 use crate::output::count;
-use klog_base::{printable};
+use klog_base::printable;
 
 /// Spaces between two columns.
 const GAP: usize = 2;

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::output::size;
-use klog_base::{printable};
+use klog_base::printable;
 
 /// A value of a row; `None` if it is unknown.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,9 +1,9 @@
 //! Reads the filters of DescribeAcls and DeleteAcls.
 
 use super::api_error::ApiError;
-use klog_node::Node;
 use klog_auth::{AclFilter, Operation, PatternFilter, Permission, ResourceType, optional};
 use klog_base::ErrorCode;
+use klog_node::Node;
 use klog_wire::delete_acls::DeleteAclsFilter;
 use klog_wire::describe_acls::DescribeAclsRequest;
 

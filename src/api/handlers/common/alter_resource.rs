@@ -10,9 +10,9 @@ use super::config_entries::{
 };
 use super::trash;
 use crate::authorization::repeated;
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_meta::{Command, ConfigOp, ConfigScope, GROUP_RESOURCE as GROUP};
+use klog_node::Node;
 use klog_server::LevelError;
 use klog_wire::alter_configs::AlterConfigsResourceResponse;
 

@@ -1,8 +1,8 @@
 //! Requests of other nodes that are a command for the active controller.
 
-use klog_node::Call;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
+use klog_node::Call;
 use klog_quorum::SubmitError;
 use klog_server::Reply;
 

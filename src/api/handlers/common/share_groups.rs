@@ -5,10 +5,10 @@ use std::sync::Arc;
 use bytestring::ByteString;
 
 use super::api_error::{ApiError, error_fields};
-use klog_node::Node;
 use klog_base::ErrorCode;
 use klog_coordinator::{CoordinatorTopic, Outcomes, PendingChange};
 use klog_group::{ConsumerGroupError, is_blank};
+use klog_node::Node;
 
 /// # Errors
 /// UNSUPPORTED_VERSION without `share.version`; `if_blank` for an empty id.

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use bytestring::ByteString;
 
-use super::leader_hints::LeaderHints;
 use crate::authorization::Access;
-use klog_node::Call;
-use klog_node::Node;
 use crate::table::SHARE_TOPIC;
 use klog_base::{ErrorCode, TopicId};
 use klog_coordinator::{SessionFetch, SharePartition, ShareSession};
 use klog_net::ListenerName;
+use klog_node::Call;
+use klog_node::Node;
+use klog_node::leader_hints::LeaderHints;
 use klog_share::ack_ranges;
 use klog_wire::Request;
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use bytestring::ByteString;
 use subtle::ConstantTimeEq as _;
 
-use klog_node::Node;
 use klog_auth::{Principal, token_hmac};
 use klog_base::ErrorCode;
 use klog_config::Topology;
@@ -13,6 +12,7 @@ use klog_meta::records::security::DelegationTokenRecord;
 use klog_meta::{
     Answer, ClusterAnswer, ClusterCommand, Command, TokenChange, TokenRules, is_token_expired,
 };
+use klog_node::Node;
 use klog_server::Origin;
 
 /// The time in responses with an error.

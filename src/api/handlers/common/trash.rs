@@ -7,10 +7,10 @@
 use std::sync::Arc;
 
 use super::api_error::ApiError;
-use klog_node::Node;
 use klog_base::{ErrorCode, TopicId};
 use klog_config::Topology;
 use klog_meta::{Command, ConfigOp, TrashCommand, TrashTime};
+use klog_node::Node;
 
 pub const TRASH_KEY: &str = "klog.trash";
 

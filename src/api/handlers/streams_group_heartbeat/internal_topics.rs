@@ -6,13 +6,13 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use crate::authorization::Access;
-use klog_node::Call;
 use crate::handlers::create_topics;
 use crate::table::{CREATE_ANY_FOR_TOPOLOGY, CREATE_FOR_TOPOLOGY};
 use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_group::streams::InternalTopic;
 use klog_meta::MAX_NEW_PARTITIONS;
+use klog_node::Call;
 use klog_wire::Request;
 use klog_wire::create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
 

@@ -9,9 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
-use crate::handlers::common::durable_reply::once_durable;
 use crate::authorization::{Access, Checked, Guarded};
-use klog_node::Call;
+use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{STREAMS_HEARTBEAT, USE_IN_TOPOLOGY};
 use klog_base::ErrorCode;
 use klog_config::StreamsGroupConfig;
@@ -20,6 +19,7 @@ use klog_group::ConsumerGroupError;
 use klog_group::streams::{
     EndpointPartitions, StatusCode, StreamsHeartbeatReply, Task, by_subtopology,
 };
+use klog_node::Call;
 use klog_server::Reply;
 use klog_wire::streams_group_heartbeat::{
     Endpoint, EndpointToPartitions, Status, StreamsGroupHeartbeatRequest,

@@ -4,13 +4,13 @@
 use bytestring::ByteString;
 
 use super::invalid;
-use klog_node::Call;
 use klog_coordinator::copy_text;
 use klog_group::streams::{
     CopartitionGroup, Endpoint, InternalTopic, MAX_TASKS, StreamsHeartbeat, Subtopology,
     TaskOffsets, Tasks, Topology, tasks_of,
 };
 use klog_group::{ConsumerGroupError, is_blank};
+use klog_node::Call;
 use klog_wire::streams_group_heartbeat::{self as wire, StreamsGroupHeartbeatRequest};
 
 /// # Errors

@@ -7,8 +7,8 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
-use klog_base::{ErrorCode, TopicName, group_by_topic};
 use crate::{Isolation, OffsetSpec};
+use klog_base::{ErrorCode, TopicName, group_by_topic};
 use klog_net::RequestConnection;
 use klog_wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
 use klog_wire::{

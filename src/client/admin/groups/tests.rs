@@ -2,9 +2,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::*;
-use klog_base::{ErrorCode, TopicName};
 use crate::mock_broker::MockBroker;
 use crate::{ClientError, CommittedOffset};
+use klog_base::{ErrorCode, TopicName};
 use klog_wire::describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup};
 use klog_wire::find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse};
 use klog_wire::list_groups::{ListGroupsRequest, ListGroupsResponse, ListedGroup};

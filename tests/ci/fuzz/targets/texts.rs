@@ -4,9 +4,6 @@ use bytes::Bytes;
 use klog::auth::parse_jaas;
 use klog::config::{BrokerConfig, parse_properties, parse_yaml};
 
-#[path = "../../../../bin/klog/record/json_in.rs"]
-mod json_in;
-
 /// Every file is accepted or refused with an error message.
 pub fn configs(data: &[u8]) {
     let Ok(text) = str::from_utf8(data) else { return };
@@ -30,7 +27,7 @@ pub fn configs(data: &[u8]) {
 }
 
 pub fn json(data: &[u8]) {
-    if let Err(words) = json_in::parse_json(&Bytes::copy_from_slice(data)) {
+    if let Err(words) = klog_text::parse_json(&Bytes::copy_from_slice(data)) {
         assert!(!words.is_empty());
     }
 }

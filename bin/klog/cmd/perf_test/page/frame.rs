@@ -44,7 +44,7 @@ pub fn escaped(text: &str) -> String {
 
 /// The current local time with its zone.
 pub fn now() -> String {
-    let now = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::system());
+    let now = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::system());
     now.strftime("%Y-%m-%d %H:%M:%S %:z").to_string()
 }
 
