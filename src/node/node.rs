@@ -12,7 +12,7 @@ use klog_coordinator::{
     CoordinatorTopic, GroupCoordinator, Loader, MarkerWriter, ProducerIds, ShareLeader,
     StateClient, TransactionCoordinator,
 };
-use klog_meta::{Command, NewTopic, effective_config, topic_defaults};
+use klog_meta::{Command, NewTopic, Refused, effective_config, topic_defaults};
 use klog_net::Listener;
 use klog_partition::{RoleChange, Storage};
 use klog_quorum::SubmitError;
@@ -170,7 +170,11 @@ impl Node {
         let id = TopicId(self.os.random_id());
         let (topics, dirs) = (vec![(topic, id)], self.partitions.dir_loads());
         let created = self.store.submit(Command::CreateTopics { topics, dirs }).await?;
-        let id = created.topics().into_iter().next().unwrap_or(Ok(id))?;
+        let unanswered = || Refused {
+            code: ErrorCode::UnknownServerError,
+            message: "the controller's answer lacks the topic".into(),
+        };
+        let id = created.topics().into_iter().next().ok_or_else(unanswered)??;
         self.apply_metadata().await;
         Ok(id)
     }
