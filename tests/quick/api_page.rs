@@ -26,6 +26,8 @@ fn kips(api: &str) -> String {
         format!("wire/{name}"),
         format!("api/handlers/{name}"),
         format!("api/handlers/{name}/mod"),
+        format!("node/{name}"),
+        format!("node/{name}/mod"),
     ];
     let read = |file| fs::read_to_string(checkout::root().join(format!("src/{file}.rs")));
     let text = files.map(|file| read(file).unwrap_or_default()).concat();

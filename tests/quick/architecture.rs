@@ -58,6 +58,7 @@ fn table_marks_the_crates_that_the_everyday_build_optimises() {
     let manifest = read("Cargo.toml");
     let overrides = manifest.split("[profile.dev.package]").nth(1).expect("the overrides");
     let overrides = overrides.lines().take_while(|line| !line.starts_with('['));
+    let overrides = overrides.filter(|line| line.contains("opt-level"));
     let optimised: BTreeSet<String> =
         overrides.filter_map(|line| line.strip_prefix("klog-")).map(word).collect();
     let marked = crates().into_iter().filter(|(_, row)| row.is_optimised).map(|(name, _)| name);
