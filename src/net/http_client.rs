@@ -12,6 +12,7 @@ use hyper::client::conn::http1;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
+use socket2::SockRef;
 use tokio::io::Join;
 use tokio::net::TcpStream;
 
@@ -111,6 +112,8 @@ async fn exchange(
     }
 }
 
+const MAX_UNSENT_BYTES: u32 = 128 << 10;
+
 pub(super) async fn connect(
     url: &HttpUrl,
     tls: &Tls,
@@ -118,6 +121,8 @@ pub(super) async fn connect(
     let unreachable = |cause: io::Error| HttpError::Unreachable(with_causes(&cause));
     let stream = TcpStream::connect((&*url.host, url.port)).await.map_err(unreachable)?;
     stream.set_nodelay(true).map_err(unreachable)?;
+    // With a short queue in the kernel, a finished write shows that the server receives bytes.
+    SockRef::from(&stream).set_tcp_notsent_lowat(MAX_UNSENT_BYTES).map_err(unreachable)?;
     let stream = match url.is_secure() {
         false => Stream::Plain(stream),
         true => tls.connect(&url.host, stream).await.map_err(|cause| {

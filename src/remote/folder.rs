@@ -169,7 +169,17 @@ impl RemoteFolder {
     /// Checks that the store honours conditional writes, with a document of this name.
     pub async fn check_conditions(&self, name: &str) -> Result<(), RemoteError> {
         let first = self.write(name, &1, Condition::Always).await?;
-        self.write(name, &2, Condition::Matches(first.clone())).await?;
+        let update = || self.write(name, &2, Condition::Matches(first.clone()));
+        let mut updated = update().await;
+        if matches!(updated, Err(RemoteError::Conflict { .. })) {
+            self.store.switch_version_quoting();
+            updated = update().await;
+        }
+        if let Err(RemoteError::Conflict { url }) = updated {
+            let detail = "the store refuses If-Match with the object's own ETag".to_owned();
+            return Err(RemoteError::Store { action: "write", url, detail });
+        }
+        updated?;
         for condition in [Condition::Absent, Condition::Matches(first)] {
             match self.write(name, &3, condition).await {
                 Err(RemoteError::Conflict { .. }) => {}

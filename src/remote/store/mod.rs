@@ -57,6 +57,10 @@ pub trait Store: Send + Sync + Debug {
 
     /// Deletes objects in a folder. A missing one is no error.
     fn delete(&self, folder: BucketUrl, names: Vec<String>) -> Pending<()>;
+
+    /// Sends versions without their quotes from now on, or with them again. Some stores accept
+    /// only one form.
+    fn switch_version_quoting(&self) {}
 }
 
 /// The store that holds `url`. Sends no request.

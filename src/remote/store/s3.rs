@@ -1,11 +1,12 @@
 //! S3 and its relatives, through the `object_store` crate and klog's HTTP client.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key, Checksum};
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody,
     HttpResponse, HttpService,
@@ -33,7 +34,12 @@ const ROLE_VARIABLES: [(&str, Key); 6] = [
 ];
 
 #[derive(Debug)]
-pub struct S3(Arc<AmazonS3>);
+pub struct S3 {
+    store: Arc<AmazonS3>,
+    without_bulk_delete: Arc<AmazonS3>,
+    /// Whether `If-Match` carries an ETag without its quotes.
+    strips_quotes: AtomicBool,
+}
 
 impl S3 {
     pub fn open(url: &BucketUrl, bucket: &str, config: &RemoteConfig) -> Result<S3, RemoteError> {
@@ -49,6 +55,8 @@ impl S3 {
             .with_bucket_name(bucket)
             .with_retry(retry)
             .with_allow_http(true)
+            // A bucket with Object Lock refuses a write without a checksum.
+            .with_checksum_algorithm(Checksum::SHA256)
             .with_http_connector(Connector(Arc::new(pool)));
         let region = config.region.clone().or_else(|| variable("AWS_REGION"));
         if let Some(region) = region.or_else(|| variable("AWS_DEFAULT_REGION")) {
@@ -61,8 +69,15 @@ impl S3 {
             }
             builder = builder.with_endpoint(endpoint);
         }
-        let store = with_credentials(builder, config).map_err(refuse)?.build();
-        Ok(S3(Arc::new(store.map_err(|error| refuse(error.to_string()))?)))
+        let builder = with_credentials(builder, config).map_err(refuse)?;
+        let build = |builder: AmazonS3Builder| {
+            builder.build().map(Arc::new).map_err(|error| refuse(error.to_string()))
+        };
+        Ok(S3 {
+            without_bulk_delete: build(builder.clone().with_disable_bulk_delete(true))?,
+            store: build(builder)?,
+            strips_quotes: AtomicBool::new(false),
+        })
     }
 }
 
@@ -117,7 +132,13 @@ fn failure(action: &'static str, url: &BucketUrl, error: impl ToString) -> Remot
         Some(rest.split_once('<')?.0)
     };
     let detail = match (element("Code"), text.rsplit_once("HTTP error: ")) {
-        (Some(code), _) => format!("{code}: {}", element("Message").unwrap_or_default()),
+        (Some(code), _) => {
+            let places = ["Region", "Endpoint"]
+                .into_iter()
+                .filter_map(|name| Some(format!(" ({}: {})", name.to_lowercase(), element(name)?)));
+            let places = String::from_iter(places);
+            format!("{code}: {}{places}", element("Message").unwrap_or_default())
+        }
         (None, Some((_, cause))) => cause.to_owned(),
         (None, None) => text.clone(),
     };
@@ -125,9 +146,19 @@ fn failure(action: &'static str, url: &BucketUrl, error: impl ToString) -> Remot
     RemoteError::Store { action, url: url.to_string(), detail }
 }
 
-/// A missing bucket has the status of a missing object.
+/// A missing bucket has the status of a missing object, and so has a proxy without its store.
 fn is_absent(error: &Error) -> bool {
-    matches!(error, Error::NotFound { .. }) && !error.to_string().contains("NoSuchBucket")
+    matches!(error, Error::NotFound { .. }) && error.to_string().contains("NoSuchKey")
+}
+
+async fn delete(store: &AmazonS3, keys: Vec<Path>) -> Result<(), Error> {
+    let mut deleted = store.delete_stream(Box::pin(stream::iter(keys).map(Ok)));
+    while let Some(done) = deleted.next().await {
+        if let Some(error) = done.err().filter(|error| !is_absent(error)) {
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 fn key(url: &BucketUrl) -> Result<Path, RemoteError> {
@@ -136,7 +167,7 @@ fn key(url: &BucketUrl) -> Result<Path, RemoteError> {
 
 impl Store for S3 {
     fn get(&self, url: BucketUrl) -> Pending<Option<Object>> {
-        let store = self.0.clone();
+        let store = self.store.clone();
         Box::pin(async move {
             let found = match store.get(&key(&url)?).await {
                 Err(error) if is_absent(&error) => return Ok(None),
@@ -149,11 +180,12 @@ impl Store for S3 {
     }
 
     fn put(&self, url: BucketUrl, bytes: Bytes, condition: Condition) -> Pending<Version> {
-        let store = self.0.clone();
+        let store = self.store.clone();
         let mode = match condition {
             Condition::Always => PutMode::Overwrite,
             Condition::Absent => PutMode::Create,
             Condition::Matches(Version(tag)) => {
+                let tag = if self.strips_quotes.load(Relaxed) { tag.replace('"', "") } else { tag };
                 PutMode::Update(UpdateVersion { e_tag: Some(tag), version: None })
             }
         };
@@ -169,7 +201,7 @@ impl Store for S3 {
     }
 
     fn list(&self, folder: BucketUrl) -> Pending<Listing> {
-        let store = self.0.clone();
+        let store = self.store.clone();
         Box::pin(async move {
             let found = store.list_with_delimiter(Some(&key(&folder)?)).await;
             let found = found.map_err(|error| failure("list", &folder, error))?;
@@ -182,20 +214,21 @@ impl Store for S3 {
     }
 
     fn delete(&self, folder: BucketUrl, names: Vec<String>) -> Pending<()> {
-        let store = self.0.clone();
+        let (store, without_bulk_delete) = (self.store.clone(), self.without_bulk_delete.clone());
         Box::pin(async move {
-            let mut keys = Vec::new();
-            for name in &names {
-                keys.push(Ok(key(&folder.join(name))?));
-            }
-            let mut deleted = store.delete_stream(Box::pin(stream::iter(keys)));
-            while let Some(done) = deleted.next().await {
-                if let Some(error) = done.err().filter(|error| !is_absent(error)) {
-                    return Err(failure("delete in", &folder, error));
-                }
-            }
-            Ok(())
+            let keys = names.iter().map(|name| key(&folder.join(name)));
+            let keys = keys.collect::<Result<Vec<Path>, _>>()?;
+            // Stores without a bulk delete refuse it in many ways.
+            let deleted = match delete(&store, keys.clone()).await {
+                Err(_) => delete(&without_bulk_delete, keys).await,
+                deleted => deleted,
+            };
+            deleted.map_err(|error| failure("delete in", &folder, error))
         })
+    }
+
+    fn switch_version_quoting(&self) {
+        self.strips_quotes.fetch_not(Relaxed);
     }
 }
 
