@@ -3,6 +3,11 @@
 /// The warning for a config that changes `from` the value that applies, if that is known, `to`
 /// another value, or to the inherited one.
 pub fn loss(key: &str, from: Option<&str>, to: Option<&str>) -> Option<String> {
+    if key == "remote.storage.enable" {
+        let is_on = |value: Option<&str>| value.is_some_and(|it| it.eq_ignore_ascii_case("true"));
+        let turns_off = is_on(from) && !is_on(to);
+        return turns_off.then(|| "deletes records: all that are only in the bucket".to_owned());
+    }
     let name = key.strip_prefix("log.").unwrap_or(key);
     let is_limit = matches!(
         name,
@@ -50,6 +55,9 @@ mod tests {
             ("cleanup.policy", Some("delete"), Some("compact"), true),
             ("cleanup.policy", Some("compact"), Some("compact,delete"), true),
             ("cleanup.policy", Some("compact,delete"), Some("compact"), false),
+            ("remote.storage.enable", Some("true"), Some("false"), true),
+            ("remote.storage.enable", Some("true"), None, true),
+            ("remote.storage.enable", Some("false"), Some("true"), false),
             ("segment.ms", Some("10"), Some("9"), false),
         ] {
             assert_eq!(loss(key, from, to).is_some(), deletes, "{key}: {from:?} to {to:?}");
