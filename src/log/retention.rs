@@ -91,7 +91,12 @@ impl Log {
         if retention_ms < 0 {
             return Ok(None);
         }
-        let newest = segment.largest_timestamp(&self.files)?;
+        let mut newest = segment.largest_timestamp(&self.files)?;
+        // The bucket keeps a record with a future timestamp, so the disk need not (KAFKA-20609).
+        let is_uploading = self.is_tiered() && !self.config.tiering.copy_disable;
+        if is_uploading && newest.is_some_and(|newest| newest.at() > now) {
+            newest = segment.modification_time(&self.files)?;
+        }
         Ok(newest.filter(|newest| now.0.saturating_sub(newest.at().0) > retention_ms))
     }
 

@@ -142,6 +142,14 @@ impl Segment {
         if self.max_timestamp.timestamp >= 0 {
             return Ok(Some(LargestTimestamp::Record(Millis(self.max_timestamp.timestamp))));
         }
+        self.modification_time(files)
+    }
+
+    /// `None` for a file from 1970.
+    pub fn modification_time(
+        &self,
+        files: &FileCache,
+    ) -> Result<Option<LargestTimestamp>, StorageError> {
         let modified = self.file(files)?.modified();
         let modified = modified.map_err(StorageError::at("stat", &*self.path))?;
         Ok((modified > Millis(0)).then_some(LargestTimestamp::FileModified(modified)))

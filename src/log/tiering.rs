@@ -229,7 +229,8 @@ impl Log {
         let newer: u64 = self.segments[at + 1..].iter().map(|segment| segment.size).sum();
         let newest = self.segments[at].largest_timestamp(&self.files)?;
         let age = newest.map_or(i64::MAX, |newest| now.0.saturating_sub(newest.at().0));
-        Ok(ms.is_none_or(|ms| age < ms) && bytes.is_none_or(|bytes| newer < bytes as u64))
+        Ok(ms.is_none_or(|ms| (0..ms).contains(&age))
+            && bytes.is_none_or(|bytes| newer < bytes as u64))
     }
 
     /// Empties the log and begins it at `start`, behind records that are in the bucket. `producers` is

@@ -78,3 +78,16 @@ fn tiering_is_turned_off_and_on_again() {
     raw.until_local_start(130);
     assert_eq!(nodes.klog("consume t -e").text(), lines(80..150));
 }
+
+#[test]
+fn future_timestamp_keeps_no_uploaded_segment_on_disk() {
+    let mut nodes = harness::nodes::Nodes::new();
+    let mut raw = super::start(&mut nodes, 1, "");
+    let configs = "-c remote.storage.enable=true -c local.retention.ms=1 -c segment.ms=100";
+    nodes.klog(&format!("topics create t {configs}")).text();
+    let ahead = jiff::Timestamp::now().as_millisecond() + 3_000_000;
+    let record = format!("{{\"value\": \"early\", \"timestamp\": {ahead}}}\n");
+    nodes.klog_with("produce t --input json", record.as_bytes()).text();
+    raw.until_local_start(1);
+    assert_eq!(nodes.klog("consume t -e").text(), "early\n");
+}
