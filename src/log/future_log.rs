@@ -26,7 +26,7 @@ impl Log {
         self.delete_pending_files(Millis(i64::MAX))?;
         self.epochs.copy(&current.epochs, &*self.os.disk)?;
         if current.is_tiered() && current.relies_on_bucket() {
-            self.set_uploaded_end(Offset::ZERO)?;
+            self.mark_bucket()?;
         }
         self.flush_all()?;
         self.sync_names()

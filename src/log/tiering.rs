@@ -19,8 +19,8 @@ use super::producer::snapshot;
 use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_os::FileSlice;
 
-/// An empty file in the folder of a log that has seen its manifest. A missing manifest is a failure
-/// then, and no reason to begin a new one.
+/// An empty file in the folder of a log that has seen segments in its manifest. A missing or older
+/// manifest is a failure then, and no reason to skip records.
 pub const BUCKET_MARK: &str = ".klog-remote";
 
 /// The log's knowledge of its manifest.
@@ -94,13 +94,20 @@ impl Log {
     /// # Errors
     /// The mark cannot be written.
     pub fn set_uploaded_end(&mut self, end: Offset) -> Result<(), StorageError> {
+        if end > self.bucket.start.unwrap_or_default() {
+            self.mark_bucket()?;
+        }
+        self.bucket.uploaded_end = end;
+        Ok(())
+    }
+
+    pub(super) fn mark_bucket(&mut self) -> Result<(), StorageError> {
         if !self.bucket.is_marked {
             let path = self.folder.join(BUCKET_MARK);
             self.unsynced_names.change();
             self.os.disk.write(&path, &[]).map_err(StorageError::at("write", &path))?;
             self.bucket.is_marked = true;
         }
-        self.bucket.uploaded_end = end;
         Ok(())
     }
 
@@ -147,8 +154,9 @@ impl Log {
         is_old.then(|| self.roll()).transpose().map(|rolled| rolled.is_some())
     }
 
-    /// The start that total retention gives a log without segments in the bucket.
-    pub fn start_after_retention(&self, now: Millis) -> Result<Offset, StorageError> {
+    /// The start that total retention gives a log without segments in the bucket. `None` while the
+    /// first local segment stays: the local start says nothing about the records below it.
+    pub fn start_after_retention(&self, now: Millis) -> Result<Option<Offset>, StorageError> {
         let (ms, bytes) = self.config.total_retention();
         let (mut start, mut rest) = (self.start, self.size_bytes());
         for (at, segment) in self.segments.iter().enumerate() {
@@ -164,7 +172,7 @@ impl Log {
             }
             start = start.max(next);
         }
-        Ok(start)
+        Ok((start > self.start).then_some(start))
     }
 
     /// The next upload, if the bucket ends at `from`. Its records and the markers of their

@@ -148,10 +148,9 @@ impl Archive {
             self.cut(&mut manifest, common.get()).await?;
         }
         let lost = manifest.end()..local.start;
-        if !lost.is_empty()
-            && !local.relies_on_bucket
-            && let Some(last) = manifest.entries.last()
-        {
+        // A log that has given records up to the bucket has met an outdated manifest instead.
+        let is_lost = !lost.is_empty() && !local.relies_on_bucket;
+        if is_lost && let Some(last) = manifest.entries.last() {
             // The disk has lost the end of the log, and the log continues at its old end offset.
             let filler = write_filler(&self.folder, &self.os, &lost, last.newest_ms).await?;
             tracing::error!(
@@ -161,6 +160,9 @@ impl Archive {
                 self.folder.url()
             );
             manifest.push(filler);
+        } else if is_lost {
+            // This replica's retention went further before the topic was tiered.
+            manifest.start = local.start.get();
         }
         let manifest = self.write(manifest, condition).await?;
         if let Some((first, last)) = manifest.strays.get(strays).zip(manifest.strays.last()) {
@@ -255,14 +257,15 @@ impl Archive {
     /// The offset at which the next upload begins.
     ///
     /// # Errors
-    /// `Gap` if the local log lacks this offset.
-    pub async fn next_offset(&mut self, local_start: Offset) -> Result<Offset, RemoteError> {
-        let manifest = self.manifest()?;
-        match manifest.end() {
-            end if end >= local_start => Ok(end),
-            _ if manifest.entries.is_empty() => Ok(self.raise_start(local_start).await?.end()),
-            end => Err(RemoteError::Gap { url: self.folder.url().to_string(), end, local_start }),
+    /// `Gap` if the local log lacks this offset. The next [`Archive::open`] reads the manifest
+    /// again, which an operator may have repaired.
+    pub fn next_offset(&mut self, local_start: Offset) -> Result<Offset, RemoteError> {
+        let end = self.manifest()?.end();
+        if end < local_start {
+            self.current = None;
+            return Err(RemoteError::Gap { url: self.folder.url().to_string(), end, local_start });
         }
+        Ok(end)
     }
 
     /// Commits a segment whose objects are written. `known_end` is the high watermark.

@@ -50,6 +50,13 @@ impl RemoteError {
         }
     }
 
+    /// Whether a partition's manifest is missing, damaged or outdated.
+    pub fn is_about_manifest(&self) -> bool {
+        let is_manifest = |url: &str| url.ends_with(super::manifest::MANIFEST);
+        matches!(self, RemoteError::Gap { .. })
+            || matches!(self, RemoteError::Missing { url } | RemoteError::Damaged { url, .. } if is_manifest(url))
+    }
+
     /// A failure of the local log.
     pub fn local(error: impl std::error::Error) -> RemoteError {
         RemoteError::Local { detail: klog_base::with_causes(&error) }

@@ -55,7 +55,10 @@ impl TieredReplica {
         let retained = self.retain(epoch).await;
         let uploaded = self.upload_all(epoch).await;
         self.delete_local_copies()?;
-        let deleted = self.delete_garbage(epoch, sweeps).await;
+        let deleted = match uploaded {
+            Err(RemoteError::Gap { .. }) => Ok(()),
+            _ => self.delete_garbage(epoch, sweeps).await,
+        };
         retained.and(deleted).and(uploaded)
     }
 
@@ -145,8 +148,9 @@ impl TieredReplica {
             Retention { ms, bytes, local_bytes: log.bytes_from(before.end()), now }
         };
         let mut manifest = archive.retain(limits).await?;
-        if manifest.entries.is_empty() {
-            let start = self.with_log(|replica| replica.log.start_after_retention(now))?;
+        if manifest.entries.is_empty()
+            && let Some(start) = self.with_log(|replica| replica.log.start_after_retention(now))?
+        {
             manifest = archive.raise_start(start).await?;
         }
         let (id, start) = (&self.partition.id, manifest.start());
@@ -178,7 +182,7 @@ impl TieredReplica {
         }
         for _ in 0..UPLOADS_PER_ROUND {
             let start = self.partition.log().start();
-            let from = self.open(epoch, false).await?.next_offset(start).await?;
+            let from = self.open(epoch, false).await?.next_offset(start)?;
             let find = || self.partition.read(|log| log.next_upload(from, now));
             let found = tokio::task::block_in_place(find).map_err(RemoteError::local)?;
             // A follower's log may have other records.

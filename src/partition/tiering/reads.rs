@@ -11,7 +11,7 @@ use crate::local::Partition;
 use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset};
 use klog_log::TimedOffset;
 use klog_os::steady_ms;
-use klog_remote::{Manifest, RemoteBatches, RemoteError, View};
+use klog_remote::{Manifest, Pages, RemoteBatches, RemoteError, View};
 
 /// The pause before a parked fetch asks a failing store again.
 const RETRY: Duration = Duration::from_millis(300);
@@ -113,7 +113,12 @@ impl TieredReplica {
         manifest.filter(|it| (it.start()..it.end()).contains(&offset)).map(|it| self.view(it))
     }
 
+    /// The error for offsets between the manifest and the local log.
     fn gap(&self, manifest: &Manifest) -> RemoteError {
+        if manifest.entries.is_empty() && !self.partition.log().relies_on_bucket() {
+            // The leader is about to raise the start.
+            return RemoteError::Outdated;
+        }
         let (url, local_start) = (self.tier.folder.url().to_string(), self.partition.log().start());
         RemoteError::Gap { url, end: manifest.end(), local_start }
     }
@@ -121,7 +126,8 @@ impl TieredReplica {
     /// Loads the objects for a parked fetch.
     async fn load(self, from: Offset) {
         if let Err(error) = self.read(from, (0, false)).await {
-            self.report(&error, &format!("cannot read offset {from}"));
+            let end = self.end_of_damage(&error, from).await;
+            self.report_up_to(&error, &format!("cannot read offset {from}"), end);
             match error.is_damage() {
                 true => self.tier.damaged.lock().push((from, steady_ms())),
                 false => tokio::time::sleep(RETRY).await,
@@ -129,6 +135,17 @@ impl TieredReplica {
         }
         self.tier.loading.lock().remove(&from);
         self.partition.wake();
+    }
+
+    /// The end of the segment or page that a read at `from` has found damaged.
+    async fn end_of_damage(&self, error: &RemoteError, from: Offset) -> Option<Offset> {
+        let View { folder, manifest } = self.view_with(from).filter(|_| error.is_damage())?;
+        let end = match Pages::new(&folder).find(&manifest, from.get()).await {
+            Ok(segment) => segment?.end,
+            Err(error) if error.is_damage() => manifest.entries_from(from.get()).first()?.end,
+            Err(_) => return None,
+        };
+        Some(Offset::new(end))
     }
 
     async fn read(
@@ -151,7 +168,6 @@ impl TieredReplica {
         }
         match from < manifest.end() {
             true => reader.read(&self.view(manifest), from, limits).await.map(Some),
-            false if manifest.entries.is_empty() => Err(RemoteError::Outdated),
             false => Err(self.gap(&manifest)),
         }
     }
@@ -196,9 +212,7 @@ impl TieredReplica {
             },
         };
         match reader.find_time(&view, timestamp, local_start).await? {
-            None if manifest.end() < local_start && !manifest.entries.is_empty() => {
-                Err(self.gap(&manifest))
-            }
+            None if manifest.end() < local_start => Err(self.gap(&manifest)),
             found => Ok(found),
         }
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::{TieredReplica, Tiering};
 use crate::retention::{DeletionReport, delete_expired};
-use klog_base::millis;
+use klog_base::{Offset, millis, quoted};
 use klog_log::Deletion;
 use klog_os::steady_ms;
 use klog_remote::RemoteError;
@@ -65,13 +65,30 @@ impl TieredReplica {
     }
 
     pub(super) fn report(&self, error: &RemoteError, effect: &str) {
-        let (id, start) = (&self.partition.id, self.partition.log().start());
-        let remedy = match error {
-            RemoteError::Gap { .. } | RemoteError::Missing { .. } | RemoteError::Damaged { .. } => {
-                format!(
-                    "; check klog.remote.url, or bring the objects back from a copy. `klog topics trim {} -p {} --before {start}` gives up all records that are not on this disk",
-                    id.topic, id.partition
-                )
+        self.report_up_to(error, effect, None);
+    }
+
+    /// `damage_end` is the offset after the damaged segment, if it is known.
+    pub(super) fn report_up_to(
+        &self,
+        error: &RemoteError,
+        effect: &str,
+        damage_end: Option<Offset>,
+    ) {
+        let (id, url) = (&self.partition.id, quoted(self.tier.folder.url().to_string()));
+        let trim =
+            |end| format!("`klog topics trim {} -p {} --before {end}`", id.topic, id.partition);
+        let remedy = match (error, damage_end) {
+            _ if error.is_about_manifest() => format!(
+                "; check klog.remote.url, or bring the manifest back. {} gives up all records that are not on this disk",
+                trim(self.partition.log().start())
+            ),
+            (RemoteError::Missing { .. } | RemoteError::Damaged { .. }, Some(end)) => format!(
+                "; bring the object back from a copy. {} gives up its segment and all earlier records",
+                trim(end)
+            ),
+            (RemoteError::Missing { .. } | RemoteError::Damaged { .. }, None) => {
+                format!("; `klog dump-segment --verify {url}` lists the objects to bring back")
             }
             _ => "; retrying".to_owned(),
         };

@@ -155,7 +155,7 @@ impl Leader {
         let start = archive.retain(limits).await?.start();
         self.log.borrow_mut().delete_records(start, now).map_err(RemoteError::local)?;
         let local_start = self.log.borrow().start();
-        let from = archive.next_offset(local_start).await?;
+        let from = archive.next_offset(local_start)?;
         let upload = self.log.borrow().next_upload(from, now).map_err(RemoteError::local)?;
         if let Some(upload) = upload.data().expect("this process wrote all records") {
             let written =

@@ -50,6 +50,31 @@ fn empty_bucket_is_no_reason_to_skip_records() {
 }
 
 #[test]
+fn earlier_manifest_is_a_gap_and_no_retention() {
+    let mut nodes = harness::nodes::Nodes::new();
+    let mut raw = start(&mut nodes, 1, "");
+    nodes.klog(&format!("topics create t {SMALL_TOPIC}")).text();
+    let manifest = until("the leader writes a manifest", || {
+        files_below(&bucket(&nodes)).into_iter().find(|it| it.ends_with("partition.json"))
+    });
+    let empty = fs::read(&manifest).unwrap();
+    raw.fill(0..100);
+    raw.until_local_start(80);
+    nodes.kill(1);
+    let (blocks, newest) = (logs_below(&bucket(&nodes)), fs::read(&manifest).unwrap());
+    fs::write(&manifest, empty).unwrap();
+    let mut raw = start(&mut nodes, 1, "");
+    nodes.until_logged(1, "ends at offset 0, but the local log starts at 80");
+    let failure = until("the fetch fails", || raw.fetch_from(0, 5000).err());
+    assert_eq!((failure, raw.offset_at(EARLIEST)), (ErrorCode::KafkaStorageError, Ok(0)));
+    assert_eq!(logs_below(&bucket(&nodes)), blocks);
+    nodes.kill(1);
+    fs::write(&manifest, newest).unwrap();
+    start(&mut nodes, 1, "");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..100));
+}
+
+#[test]
 fn lost_folder_keeps_the_records_in_the_bucket() {
     // The log continues at the end in its checkpoint.
     let (mut nodes, _) = with_records(100);
@@ -148,6 +173,7 @@ fn damaged_object_is_reported_and_never_served() {
         }
     }
     nodes.until_logged(1, &format!("{} is damaged", blocks[1].display()));
+    nodes.until_logged(1, "`klog topics trim t -p 0 --before 20` gives up its segment");
 }
 
 #[test]
