@@ -18,6 +18,7 @@ use super::index::AbortedTxn;
 use super::producer::snapshot;
 use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_os::FileSlice;
+use klog_record::{BatchHeader, HEADER_LEN};
 
 /// An empty file in the folder of a log that has seen segments in its manifest. A missing or older
 /// manifest is a failure then, and no reason to skip records.
@@ -134,6 +135,28 @@ impl Log {
 
     pub fn epochs(&self) -> &[(LeaderEpoch, Offset)] {
         self.epochs.entries()
+    }
+
+    /// The [original checksum](klog_record::BatchHeader::original_crc) of the batch that has
+    /// `offset`. Blocking.
+    ///
+    /// # Errors
+    /// As [`Log::slice`].
+    pub fn crc_at(&self, offset: Offset) -> Result<Read<Option<u32>>, ReadError> {
+        if !(self.start..self.end).contains(&offset) {
+            return Ok(Read::Data(None));
+        }
+        let found = self.slice(offset, self.end, 0, true)?.map(|found| {
+            let Some(batch) = found.slices.first() else { return Ok(None) };
+            let head = FileSlice { len: batch.len.min(HEADER_LEN), ..batch.clone() }.read();
+            let header = BatchHeader::parse(&head.map_err(StorageError::at("read", &self.folder))?);
+            let header = header.ok().filter(|header| header.base_offset <= offset.get());
+            Ok::<_, StorageError>(header.and_then(|header| header.original_crc()))
+        });
+        Ok(match found {
+            Read::Data(crc) => Read::Data(crc?),
+            Read::CheckFirst(check) => Read::CheckFirst(check),
+        })
     }
 
     /// The size of the segments with records from `offset` on.

@@ -216,6 +216,12 @@ impl BatchHeader {
         self.base_offset.saturating_add(i64::from(self.last_offset_delta))
     }
 
+    /// The checksum, if all replicas have the same one: compaction has not rewritten the batch.
+    pub fn original_crc(&self) -> Option<u32> {
+        let is_whole = self.record_count.checked_sub(1) == Some(self.last_offset_delta);
+        (is_whole && !self.attributes.has_delete_horizon()).then_some(self.crc)
+    }
+
     /// Sequence of the last record; -1 for none. Wraps from `i32::MAX` to 0, as in Kafka.
     pub fn last_sequence(&self) -> i32 {
         if self.base_sequence < 0 {

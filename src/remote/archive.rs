@@ -121,8 +121,12 @@ impl Archive {
     }
 
     /// Reads the manifest unless it is known, and fences earlier leaders. Afterwards the manifest
-    /// has no record that the local log contradicts.
-    pub async fn open(&mut self, local: &LocalLog) -> Result<Arc<Manifest>, RemoteError> {
+    /// has no record that the local log contradicts. `crc_at` is its [`klog_log::Log::crc_at`].
+    pub async fn open(
+        &mut self,
+        local: &LocalLog,
+        crc_at: impl Fn(Offset) -> Result<Option<u32>, RemoteError>,
+    ) -> Result<Arc<Manifest>, RemoteError> {
         if let Ok(manifest) = self.manifest() {
             return Ok(manifest);
         }
@@ -144,7 +148,7 @@ impl Archive {
         if !local.awaits_bucket && !self.has(Sabotage::KeepsDiverged) {
             let end = if self.has_written { local.end } else { local.epoch_start };
             let offsets = (local.start, end.max(local.start));
-            let common = self.pages.common_end(&manifest, offsets, &local.epochs).await?;
+            let common = self.pages.common_end(&manifest, offsets, &local.epochs, crc_at).await?;
             self.cut(&mut manifest, common.get()).await?;
         }
         let lost = manifest.end()..local.start;
@@ -218,9 +222,10 @@ impl Archive {
                     manifest.strays.push(segment.clone());
                 }
                 if segment.base.max(start) < end {
-                    let has_snapshot = segment.has_snapshot && segment.end <= end;
-                    let end = segment.end.min(end);
-                    manifest.entries.push(Entry { end, has_snapshot, ..segment });
+                    manifest.entries.push(match segment.end <= end {
+                        true => segment,
+                        false => Entry { end, has_snapshot: false, last_crc: None, ..segment },
+                    });
                 } else {
                     manifest.remove_from_totals(&segment);
                 }

@@ -32,6 +32,9 @@ pub struct Entry {
     /// Each leader epoch of a segment, with its first offset.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub epochs: Vec<(i32, i64)>,
+    /// The [original checksum](klog_record::BatchHeader::original_crc) of the batch before `end`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_crc: Option<u32>,
     /// Whether the segment has the states of its producers at `end`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_snapshot: bool,
@@ -223,9 +226,34 @@ impl Pages {
         Ok(self.segments(entry, offset).await?.into_iter().next())
     }
 
-    /// The offset up to which the bucket has the records of a local log. `epochs` are those of the
-    /// log, which has the offsets `start..end`.
+    /// The offset up to which the bucket has the records of a local log with the offsets
+    /// `start..end`. `crc_at` is its [`klog_log::Log::crc_at`].
+    ///
+    /// Equal epochs prove nothing: a log from a backup repeats them with other records. The last
+    /// common batch has to have the same checksum too.
     pub async fn common_end(
+        &mut self,
+        manifest: &Manifest,
+        (start, end): (Offset, Offset),
+        epochs: &[(LeaderEpoch, Offset)],
+        crc_at: impl Fn(Offset) -> Result<Option<u32>, RemoteError>,
+    ) -> Result<Offset, RemoteError> {
+        let mut end = self.common_epochs_end(manifest, (start, end), epochs).await?;
+        while end > start
+            && let Some(segment) = self.find(manifest, end.get() - 1).await?
+        {
+            let last = end.plus(-1);
+            let own = crc_at(last)?;
+            let stored = segment.crc_at(&self.folder, last.get()).await?;
+            if own.zip(stored).is_none_or(|(own, stored)| own == stored) {
+                break;
+            }
+            end = Offset::new(segment.base.max(manifest.start)).max(start);
+        }
+        Ok(end)
+    }
+
+    async fn common_epochs_end(
         &mut self,
         manifest: &Manifest,
         (start, end): (Offset, Offset),

@@ -29,6 +29,9 @@ const MAX_IDLE: Duration = Duration::from_secs(60);
 pub struct View {
     pub folder: RemoteFolder,
     pub manifest: Arc<Manifest>,
+    /// A read from below ends here. Before the leader's first write, the bucket may have other
+    /// records than the local log.
+    pub local_start: Offset,
 }
 
 /// Whole batches of one segment.
@@ -120,10 +123,11 @@ impl Reader {
         }
         let block = self.block(&segment, &info).await?;
         let (mut taken, mut last) = (None::<std::ops::Range<usize>>, from - 1);
+        let bound = Some(view.local_start.get()).filter(|it| *it > from).unwrap_or(block_end);
         for batch in batches(&block).skip_while(|batch| batch.last_offset < from) {
             let start = taken.as_ref().map_or(batch.bytes.start, |taken| taken.start);
             let fits = batch.bytes.end - start <= max_bytes || at_least_one && taken.is_none();
-            if !fits || batch.last_offset >= block_end {
+            if !fits || batch.last_offset >= block_end.min(bound) {
                 break;
             }
             (taken, last) = (Some(start..batch.bytes.end), batch.last_offset);

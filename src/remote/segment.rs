@@ -84,6 +84,30 @@ impl SegmentIndex {
 }
 
 impl Entry {
+    /// The original checksum of the batch that has `offset`. `None` also if its objects are damaged.
+    pub(super) async fn crc_at(
+        &self,
+        partition: &RemoteFolder,
+        offset: i64,
+    ) -> Result<Option<u32>, RemoteError> {
+        if offset == self.end - 1 && self.last_crc.is_some() {
+            return Ok(self.last_crc);
+        }
+        let read = async {
+            let folder = self.folder(partition)?;
+            let index = SegmentIndex::load(&folder, self).await?;
+            let Some(block) = index.blocks.iter().find(|block| block.end > offset) else {
+                return Ok(None);
+            };
+            let bytes = block.load(&folder).await?;
+            let header =
+                batches(&bytes).find(|it| it.last_offset >= offset).and_then(|it| it.header);
+            Ok(header.filter(|it| it.base_offset <= offset).and_then(|it| it.original_crc()))
+        };
+        read.await
+            .or_else(|error: RemoteError| if error.is_damage() { Ok(None) } else { Err(error) })
+    }
+
     /// The producer snapshot at the end of a segment, verified.
     pub async fn snapshot(&self, partition: &RemoteFolder) -> Result<Option<Bytes>, RemoteError> {
         if !self.has_snapshot {
@@ -170,8 +194,12 @@ pub async fn write_segment<F: Future<Output = Result<(), RemoteError>>>(
     let folder = partition.join(&name);
     let (mut rest, mut end) = (upload.batches.clone(), base);
     let (mut blocks, mut sending) = (Vec::new(), FuturesUnordered::new());
+    let mut last_crc = None;
     while rest.len > 0 {
         let (block, bytes) = blocking(|| cut_block(upload, &mut rest, (end, block_bytes)))?;
+        if rest.len == 0 {
+            last_crc = batches(&bytes).last().and_then(|last| last.header?.original_crc());
+        }
         // Blocks that are on their way must not time out during a pause.
         let mut paced = std::pin::pin!(pace(bytes.len()));
         loop {
@@ -211,6 +239,7 @@ pub async fn write_segment<F: Future<Output = Result<(), RemoteError>>>(
         max_timestamp,
         newest_ms: if max_timestamp >= 0 { max_timestamp } else { upload.modified.0 },
         epochs: upload.epochs.iter().map(|(epoch, first)| (epoch.get(), first.get())).collect(),
+        last_crc,
         has_snapshot: upload.snapshot.is_some(),
         is_page: false,
         source: None,

@@ -53,7 +53,8 @@ impl TieredReplica {
             let log = self.partition.log();
             ((log.start(), log.high_watermark()), log.epochs().to_vec(), log.truncations())
         };
-        let end = Pages::new(&self.tier.folder).common_end(&manifest, offsets, &epochs).await?;
+        let (mut pages, crc_at) = (Pages::new(&self.tier.folder), |offset| self.crc_at(offset));
+        let end = pages.common_end(&manifest, offsets, &epochs, crc_at).await?;
         self.with_log(|replica| match truncations.is_outdated() || replica.leader().is_some() {
             true => Ok(()),
             false => replica.log.set_uploaded_end(end),

@@ -89,7 +89,7 @@ impl TieredReplica {
         self.tiering.check_store().await?;
         let _permit = self.tiering.manifest_requests.acquire().await;
         let local = LocalLog { gives_up_bucket, ..self.local_log(epoch)? };
-        let manifest = archive.open(&local).await?;
+        let manifest = archive.open(&local, |offset| self.crc_at(offset)).await?;
         self.publish(manifest.clone());
         let (end, now) = (manifest.end(), self.tiering.os.clock.now());
         self.with_log(|replica| {

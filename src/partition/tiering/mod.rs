@@ -284,6 +284,11 @@ impl TieredReplica {
         outcome
     }
 
+    fn crc_at(&self, offset: Offset) -> Result<Option<u32>, RemoteError> {
+        let read = || self.partition.read(|log| log.crc_at(offset));
+        tokio::task::block_in_place(read).map_err(RemoteError::local)
+    }
+
     /// Work on the local log, which may wait for the disk. The folder may belong to another topic
     /// once the replica is deleted.
     fn with_log<T, E: std::error::Error>(

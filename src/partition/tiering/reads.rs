@@ -105,7 +105,11 @@ impl Tiering {
 
 impl TieredReplica {
     fn view(&self, manifest: Arc<Manifest>) -> View {
-        View { folder: self.tier.folder.clone(), manifest }
+        View {
+            folder: self.tier.folder.clone(),
+            manifest,
+            local_start: self.partition.log().start(),
+        }
     }
 
     fn view_with(&self, offset: Offset) -> Option<View> {
@@ -139,7 +143,7 @@ impl TieredReplica {
 
     /// The end of the segment or page that a read at `from` has found damaged.
     async fn end_of_damage(&self, error: &RemoteError, from: Offset) -> Option<Offset> {
-        let View { folder, manifest } = self.view_with(from).filter(|_| error.is_damage())?;
+        let View { folder, manifest, .. } = self.view_with(from).filter(|_| error.is_damage())?;
         let end = match Pages::new(&folder).find(&manifest, from.get()).await {
             Ok(segment) => segment?.end,
             Err(error) if error.is_damage() => manifest.entries_from(from.get()).first()?.end,

@@ -90,6 +90,11 @@ async fn pause() {
     .await;
 }
 
+fn crc_at(log: &RefCell<Log>, offset: Offset) -> Result<Option<u32>, RemoteError> {
+    let read = log.borrow().crc_at(offset).map_err(RemoteError::local)?;
+    Ok(read.data().expect("this process wrote all records"))
+}
+
 fn delete_uploaded(log: &RefCell<Log>, end: Offset, now: Millis) {
     let mut log = log.borrow_mut();
     log.set_uploaded_end(end)
@@ -110,7 +115,8 @@ async fn follow(log: Rc<RefCell<Log>>, shared: Rc<Shared>) {
             let log = log.borrow();
             ((log.start(), log.high_watermark()), log.epochs().to_vec(), log.truncations())
         };
-        let common = Pages::new(&shared.folder).common_end(&manifest, offsets, &epochs).await;
+        let mut pages = Pages::new(&shared.folder);
+        let common = pages.common_end(&manifest, offsets, &epochs, |at| crc_at(&log, at)).await;
         if let Some(end) = common.ok().filter(|_| !truncations.is_outdated()) {
             delete_uploaded(&log, end, now);
         }
@@ -148,7 +154,7 @@ impl Leader {
                 ..LocalLog::default()
             }
         };
-        archive.open(&local).await?;
+        archive.open(&local, |at| crc_at(&self.log, at)).await?;
         archive.raise_start(shared.trim.get().min(local.end)).await?;
         let now = shared.now.get();
         let limits = Retention { ms: shared.retention_ms, bytes: -1, local_bytes: 0, now };

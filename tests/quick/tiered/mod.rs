@@ -1,6 +1,7 @@
 //! Tiered storage with a folder as the bucket.
 
 mod cluster;
+mod copies;
 mod failures;
 mod reads;
 mod restore;

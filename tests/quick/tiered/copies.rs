@@ -1,0 +1,48 @@
+//! Backups and snapshots of a node that meet its bucket.
+
+use std::fs;
+use std::process::Command;
+
+use harness::nodes::Nodes;
+use harness::raw::Raw;
+use harness::tiered::*;
+
+use super::{bucket, start, with_records};
+
+/// Copies the directory of node 1 to that of node 2.
+fn copy_node(nodes: &Nodes) {
+    let status = Command::new("cp").arg("-aT").arg(nodes.dir(1)).arg(nodes.dir(2)).status();
+    assert!(status.unwrap().success());
+}
+
+/// Appends other records than [`Raw::fill`] does, and returns their lines.
+fn append_others(nodes: &Nodes, node: usize, count: i64) -> String {
+    let others = lines(5000..5000 + count);
+    let lines = Vec::from_iter(others.split_inclusive('\n'));
+    for batch in lines.chunks(10) {
+        let values = Vec::from_iter(batch.iter().map(|line| line.trim_end().as_bytes()));
+        let batch = harness::raw::batch_at(FIRST_MS, &values, Default::default());
+        assert_eq!(Raw::connect(nodes.at(node)).produce("t", &batch).error_code, 0);
+    }
+    others
+}
+
+#[test]
+fn records_after_a_restored_backup_replace_uploaded_ones() {
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    copy_node(&nodes);
+    let mut raw = start(&mut nodes, 1, "");
+    raw.fill(100..300);
+    raw.until_local_start(280);
+    nodes.stop(1);
+
+    // The copy repeats the leader epoch and the offsets before it sees the bucket.
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    let mut raw = start(&mut nodes, 2, "");
+    let others = append_others(&nodes, 2, 100);
+    fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
+    raw.until_local_start(180);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..100) + &others);
+    nodes.until_logged(2, "the leader lacks the uploaded records from offset 100 to 290");
+}
