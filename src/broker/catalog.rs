@@ -84,7 +84,9 @@ impl Catalog {
         let mut due = Instant::now();
         loop {
             let is_due = Instant::now() >= due;
-            if let Err(error) = self.round(is_due).await {
+            // The replicas report a twin.
+            let done = self.round(is_due).await;
+            if let Some(error) = done.err().filter(|it| !matches!(it, RemoteError::Twin { .. })) {
                 self.tiering.report(
                     &error,
                     "cannot describe the cluster in the bucket",
@@ -106,6 +108,9 @@ impl Catalog {
         let is_in_charge =
             node.config.topology() == Topology::Standalone || node.active_controller().is_some();
         let is_used = image.tiered_topics().next().is_some() || self.cluster.is_some();
+        if is_used {
+            self.tiering.claim().await?;
+        }
         let mut done = Ok(());
         if is_in_charge && is_used {
             done = self.describe_topics(&image).await;

@@ -156,7 +156,7 @@ impl Catalog {
             Err(error) => return Err(error),
         }
         for name in cluster.list().await?.folders {
-            if name != GROUPS {
+            if name != GROUPS && name != super::claim::FOLDER {
                 self.add_topic(cluster, cluster.join(&name)).await?;
             }
         }

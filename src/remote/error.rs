@@ -18,6 +18,8 @@ pub enum RemoteError {
     Unconditional { url: String },
     #[error("{url} belongs to leader epoch {found}, and this leader has epoch {own}")]
     Fenced { url: String, found: i32, own: LeaderEpoch },
+    #[error("another running node with the same cluster id and node id holds {url}")]
+    Twin { url: String },
     #[error("{url} is missing")]
     Missing { url: String },
     #[error("{url} is damaged: {detail}")]
@@ -45,6 +47,7 @@ impl RemoteError {
             | RemoteError::Conflict { .. }
             | RemoteError::Unconditional { .. }
             | RemoteError::Fenced { .. }
+            | RemoteError::Twin { .. }
             | RemoteError::Local { .. }
             | RemoteError::Outdated => false,
         }

@@ -5,6 +5,7 @@
 //! ```text
 //! CLUSTER/cluster.json                                the topics that are not in the bucket
 //! CLUSTER/groups/N.json                               committed offsets
+//! CLUSTER/writers/NODE.json                           the process that writes with this node id
 //! CLUSTER/TOPIC-ID/topic.json                         name, partitions and configs
 //! CLUSTER/TOPIC-ID/PARTITION/partition.json           the manifest: the committed segments
 //! CLUSTER/TOPIC-ID/PARTITION/OFFSET-ID/index.json     the blocks and aborts of a segment
@@ -19,6 +20,7 @@
 mod archive;
 mod cache;
 pub mod catalog;
+mod claim;
 mod disk;
 mod error;
 mod folder;
@@ -31,6 +33,7 @@ mod tests;
 mod verify;
 
 pub use archive::{Archive, ArchiveRules, LocalLog, Retention, Sabotage};
+pub use claim::Claim;
 pub use disk::BucketDisk;
 pub use error::RemoteError;
 pub use folder::RemoteFolder;

@@ -75,6 +75,7 @@ impl TieredReplica {
         epoch: LeaderEpoch,
         gives_up_bucket: bool,
     ) -> Result<MappedMutexGuard<'_, Archive>, RemoteError> {
+        self.tiering.claim().await?;
         let mut slot = self.tier.archive.lock().await;
         self.check_leads(epoch)?;
         slot.take_if(|archive| archive.epoch() != epoch);
@@ -86,7 +87,6 @@ impl TieredReplica {
         if archive.manifest().is_ok() && is_opened {
             return Ok(archive);
         }
-        self.tiering.check_store().await?;
         let _permit = self.tiering.manifest_requests.acquire().await;
         let local = LocalLog { gives_up_bucket, ..self.local_log(epoch)? };
         let manifest = archive.open(&local, |offset| self.crc_at(offset)).await?;

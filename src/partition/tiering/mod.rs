@@ -4,18 +4,19 @@
 //! All work with the store runs on threads of its own, at a lower priority. A request never waits
 //! for the store while it has other work.
 
+mod claim;
 mod follower;
 mod leader;
 mod reads;
 mod worker;
 
 use std::collections::HashSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Runtime};
-use tokio::sync::{Notify, OnceCell, Semaphore};
+use tokio::sync::{Notify, OnceCell, Semaphore, watch};
 use tokio::time::Instant;
 
 pub use self::reads::RemoteOffset;
@@ -65,6 +66,7 @@ pub struct Tiering {
     runtime: Option<Runtime>,
     /// Set once the store has passed the check of its conditional writes.
     checked: OnceCell<()>,
+    claim: OnceLock<watch::Receiver<claim::ClaimState>>,
     uploads: Semaphore,
     manifest_requests: Semaphore,
     copy_quota: Mutex<ReplicationQuota>,
@@ -129,6 +131,7 @@ impl Tiering {
             partitions,
             runtime: Some(runtime),
             checked: OnceCell::new(),
+            claim: OnceLock::new(),
             uploads: Semaphore::new(UPLOADS),
             manifest_requests: Semaphore::new(MANIFEST_REQUESTS),
             copy_quota: quota(),

@@ -90,6 +90,7 @@ impl TieredReplica {
             (RemoteError::Missing { .. } | RemoteError::Damaged { .. }, None) => {
                 format!("; `klog dump-segment --verify {url}` lists the objects to bring back")
             }
+            (RemoteError::Twin { .. }, _) => "; stop one of the two".to_owned(),
             _ => "; retrying".to_owned(),
         };
         self.tiering.report(error, format_args!("{id}: {effect}"), &remedy);

@@ -46,3 +46,29 @@ fn records_after_a_restored_backup_replace_uploaded_ones() {
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..100) + &others);
     nodes.until_logged(2, "the leader lacks the uploaded records from offset 100 to 290");
 }
+
+#[test]
+fn copy_beside_the_running_original_only_reads() {
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    copy_node(&nodes);
+    let mut original = start(&mut nodes, 1, "");
+    original.fill(100..200);
+    original.until_local_start(180);
+
+    let mut copy = start(&mut nodes, 2, "");
+    append_others(&nodes, 2, 50);
+    nodes.until_logged(2, "one of the two is a copy");
+    let first = harness::wait::until("the copy reads the bucket", || {
+        copy.fetch_from(0, 5000).unwrap().first().cloned()
+    });
+    assert_eq!((first, copy.offset_at(EARLIEST_LOCAL)), ((0, value(0)), Ok(80)));
+    let mut purge = harness::checkout::klog();
+    purge.args(["topics", "delete", "t", "--yes", "--purge", "-b", nodes.at(2)]);
+    harness::process::run(&mut purge, b"", harness::wait::PATIENCE).text();
+
+    original.fill(200..300);
+    original.until_local_start(280);
+    nodes.stop(2);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..300));
+}

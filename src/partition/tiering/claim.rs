@@ -1,0 +1,55 @@
+//! Keeps this node's claim to the bucket. All writes wait for it, and reads do not.
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+use super::Tiering;
+use klog_base::millis;
+use klog_remote::{Claim, RemoteError};
+
+/// Whether this node may write; `None` while it finds that out.
+pub(super) type ClaimState = Option<Result<(), RemoteError>>;
+
+impl Tiering {
+    /// Waits until this node may write to the bucket. The first call starts the task that keeps the
+    /// claim.
+    pub async fn claim(self: &Arc<Tiering>) -> Result<(), RemoteError> {
+        let start = || {
+            let (sender, receiver) = watch::channel(None);
+            self.spawn(self.clone().keep_claim(sender));
+            receiver
+        };
+        let mut state = self.claim.get_or_init(start).clone();
+        let known = state.wait_for(Option::is_some).await.ok().and_then(|it| it.clone());
+        known.unwrap_or(Err(RemoteError::Outdated))
+    }
+
+    async fn keep_claim(self: Arc<Tiering>, state: watch::Sender<ClaimState>) {
+        let claim = Claim::new(&self.folder, self.partitions.replication.broker, &self.os);
+        loop {
+            let round = async {
+                self.check_store().await?;
+                if !claim.keep().await? {
+                    state.send_replace(None);
+                    claim.take_over().await?;
+                }
+                Ok(())
+            };
+            let outcome = round.await;
+            if let Err(twin @ RemoteError::Twin { .. }) = outcome {
+                // A copy must not take the bucket while the original restarts.
+                tracing::error!(
+                    "{twin}, so one of the two is a copy. This node only reads the bucket, and keeps its local segments. To let it write, stop the other node and restart this one"
+                );
+                state.send_replace(Some(Err(twin)));
+                return;
+            }
+            // One failed request takes no claim away.
+            if *state.borrow() != Some(Ok(())) {
+                state.send_replace(Some(outcome));
+            }
+            tokio::time::sleep(millis(self.config.interval_ms).min(Claim::PERIOD)).await;
+        }
+    }
+}
