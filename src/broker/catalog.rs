@@ -23,6 +23,8 @@ use klog_remote::{RemoteError, RemoteFolder};
 
 /// The least time between two rounds that changes of the metadata cause.
 const GATHER: Duration = Duration::from_millis(50);
+/// All documents are written again after so many rounds: a lifecycle rule may expire old objects.
+const ROUNDS_PER_REWRITE: u64 = 100;
 
 /// The bucket of `klog.remote.url`, if it is set. Sends no request.
 pub fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartError> {
@@ -81,7 +83,7 @@ impl Catalog {
     async fn run(mut self) {
         let (interval, mut changes) =
             (millis(self.node.config.remote.interval_ms), self.node.store.changes());
-        let mut due = Instant::now();
+        let (mut due, mut rounds) = (Instant::now(), 0_u64);
         loop {
             let is_due = Instant::now() >= due;
             // The replicas report a twin.
@@ -95,7 +97,10 @@ impl Catalog {
             }
             if is_due {
                 self.tiering.reader.expire();
-                due = Instant::now() + interval;
+                (due, rounds) = (Instant::now() + interval, rounds + 1);
+                if rounds % ROUNDS_PER_REWRITE == 0 {
+                    (self.cluster, self.topics, self.offsets) = Default::default();
+                }
             }
             tokio::time::sleep(GATHER).await;
             let _ = tokio::time::timeout_at(due, changes.changed()).await; // either begins a round

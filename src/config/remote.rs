@@ -173,6 +173,8 @@ filled_by_rows! {
         pub delete_on_disable: bool,
         /// See [`RESTORE_FROM`].
         pub source: Option<String>,
+        /// The partitions below this number continue the source.
+        pub source_partitions: i32,
     }
 }
 

@@ -20,6 +20,7 @@ const FEATURE: &str = "klog.remote.version";
 const RESOURCE: &str = "klog-remote:";
 const NAME: &str = "name";
 const SOURCE: &str = "source";
+const SOURCE_PARTITIONS: &str = "source.partitions";
 const DISCARDED: &str = "discarded";
 
 /// The features in the registration of a node with this configuration.
@@ -43,6 +44,11 @@ impl<'a> Tiered<'a> {
     /// The folder of the topic that this one was restored from.
     pub fn source(&self) -> Option<&'a str> {
         self.fields.get(SOURCE).map(String::as_str)
+    }
+
+    /// The number of partitions that continue the source. Partitions that were added later are new.
+    pub fn source_partitions(&self) -> i32 {
+        self.fields.get(SOURCE_PARTITIONS).and_then(|it| it.parse().ok()).unwrap_or(i32::MAX)
     }
 
     /// Whether the topic was deleted, or has turned tiered storage off.
@@ -83,11 +89,12 @@ pub(super) fn is_true(value: &str) -> bool {
     value.trim().eq_ignore_ascii_case("true")
 }
 
-/// The entry of a topic that turns tiered storage on.
+/// The entry of a topic that turns tiered storage on. A restored one has a source, and its number of
+/// partitions.
 pub(super) fn enable(
     image: &Image,
     (name, id): (&TopicName, TopicId),
-    source: Option<&str>,
+    source: Option<(&str, usize)>,
 ) -> Result<Vec<MetadataRecord>, Refused> {
     let invalid = |why: String| {
         refuse(ErrorCode::InvalidConfig, format!("{REMOTE_STORAGE_ENABLE}=true: {why}"))
@@ -110,11 +117,14 @@ pub(super) fn enable(
             "the topic's earlier objects are being deleted; try again in a few minutes".to_owned(),
         );
     }
-    if let Some(Err(why)) = source.map(BucketUrl::parse) {
+    if let Some(Err(why)) = source.map(|(url, _)| BucketUrl::parse(url)) {
         return invalid(format!("the address to restore from {why}"));
     }
-    let fields = [(NAME, Some(name.as_str())), (SOURCE, source)];
-    let fields = fields.map(|(key, value)| (key.to_owned(), value.map(str::to_owned)));
+    let fields = [
+        (NAME.to_owned(), Some(name.to_string())),
+        (SOURCE.to_owned(), source.map(|(url, _)| url.to_owned())),
+        (SOURCE_PARTITIONS.to_owned(), source.map(|(_, partitions)| partitions.to_string())),
+    ];
     Ok(change_configs(image, &resource(id), &fields))
 }
 

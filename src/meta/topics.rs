@@ -74,7 +74,9 @@ fn create_topic(
         |key: &str| topic.configs.iter().find(|(name, _)| name == key).map(|(_, it)| &**it);
     let mut records =
         match (config(REMOTE_STORAGE_ENABLE).is_some_and(tiering::is_true), config(RESTORE_FROM)) {
-            (true, source) => tiering::enable(image, (&name, id), source)?,
+            (true, source) => {
+                tiering::enable(image, (&name, id), source.map(|url| (url, assignments.len())))?
+            }
             (false, Some(_)) => {
                 let message = format!("{RESTORE_FROM} needs {REMOTE_STORAGE_ENABLE}=true");
                 return refuse(ErrorCode::InvalidConfig, message);

@@ -12,7 +12,9 @@ use super::catalog::TopicDocument;
 use super::folder::document;
 use super::manifest::{MANIFEST, PAGE, is_own_name, new_name};
 use super::segment::write_filler;
-use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex, Version};
+use super::{
+    Condition, Entry, Limits, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex, Version,
+};
 use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_os::Os;
 
@@ -351,6 +353,15 @@ impl Archive {
         dropped.retain(|entry| entry.source.is_none() && !is_stray(entry));
         self.garbage.extend(dropped.into_iter().map(|entry| entry.name));
         Ok(manifest)
+    }
+
+    /// Commits the limits that a restore has to bring, if they have changed.
+    pub async fn note_limits(&mut self, limits: Limits) -> Result<(), RemoteError> {
+        let manifest = self.manifest()?;
+        if manifest.limits != Some(limits) {
+            self.commit(Manifest { limits: Some(limits), ..Manifest::clone(&manifest) }).await?;
+        }
+        Ok(())
     }
 
     /// Drops the segments and strays that retention no longer keeps.

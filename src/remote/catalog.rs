@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Condition, RemoteError, RemoteFolder};
+use super::{Condition, Listing, RemoteError, RemoteFolder};
 use klog_base::{TopicId, TopicName};
 use klog_config::BucketUrl;
 use klog_meta::MAX_NEW_PARTITIONS;
@@ -14,6 +14,23 @@ const TOPIC: &str = "topic.json";
 const GROUPS: &str = "groups";
 /// With the id, a folder's name then fits the 255 bytes of file systems.
 const MAX_NAME_BYTES: usize = 200;
+const MAX_PARTITIONS: i32 = 100 * MAX_NEW_PARTITIONS;
+/// The length of a topic id as text.
+const ID_BYTES: usize = 22;
+
+/// The folder of a cluster in `klog.remote.url`. Kafka allows any text as the id.
+pub fn cluster_folder(bucket: &RemoteFolder, cluster_id: &str) -> RemoteFolder {
+    bucket.join(&cluster_id.replace(|c| !is_in_cluster_folder(c), "_"))
+}
+
+fn is_in_cluster_folder(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "-_".contains(c)
+}
+
+fn is_topic_folder(name: &str) -> bool {
+    let parts = name.split_at_checked(name.len().saturating_sub(ID_BYTES));
+    parts.is_some_and(|(topic, id)| topic.ends_with('-') && TopicId::parse(id).is_some())
+}
 
 /// The folder of a topic in that of its cluster.
 pub fn topic_folder(cluster: &RemoteFolder, name: &str, id: TopicId) -> RemoteFolder {
@@ -48,7 +65,7 @@ pub struct TopicDocument {
 impl TopicDocument {
     pub async fn load(topic: &RemoteFolder) -> Result<TopicDocument, RemoteError> {
         let found: TopicDocument = topic.require(TOPIC).await?;
-        let has_partitions = (1..=100 * MAX_NEW_PARTITIONS).contains(&found.partitions);
+        let has_partitions = (1..=MAX_PARTITIONS).contains(&found.partitions);
         match TopicName::new(&found.name).is_ok() && has_partitions {
             true => Ok(found),
             false => Err(topic.damaged(TOPIC, "the name or the number of partitions is invalid")),
@@ -136,29 +153,36 @@ impl Catalog {
             catalog.add_topic(&above(topic.url())?, topic).await?;
         } else if has(TOPIC) {
             catalog.add_topic(&above(folder.url())?, folder.clone()).await?;
-        } else if has(CLUSTER) {
-            catalog.add_cluster(folder).await?;
         } else {
-            for name in &listing.folders {
-                catalog.add_cluster(&folder.join(name)).await?;
+            catalog.add_cluster(folder, &listing).await?;
+            let is_cluster = has(CLUSTER) || !catalog.topics.is_empty();
+            // Leaves out `lost+found`, which only root may read.
+            let names =
+                listing.folders.iter().filter(|name| name.chars().all(is_in_cluster_folder));
+            for name in names.filter(|_| !is_cluster) {
+                let cluster = folder.join(name);
+                catalog.add_cluster(&cluster, &cluster.list().await?).await?;
             }
         }
         catalog.topics.sort_by(|a, b| a.document.name.cmp(&b.document.name));
         Ok(catalog)
     }
 
-    /// Ignores the folders of other programs.
-    async fn add_cluster(&mut self, cluster: &RemoteFolder) -> Result<(), RemoteError> {
-        match cluster.read(CLUSTER).await {
-            Ok(Some((document, _))) => self.clusters.push((cluster.clone(), document)),
-            Ok(None) => return Ok(()),
-            Err(error) if error.is_damage() => self.damage.push(error),
-            Err(error) => return Err(error),
-        }
-        for name in cluster.list().await?.folders {
-            if name != GROUPS && name != super::claim::FOLDER {
-                self.add_topic(cluster, cluster.join(&name)).await?;
+    /// Ignores the folders of other programs. A cluster's topics need no `cluster.json`.
+    async fn add_cluster(
+        &mut self,
+        cluster: &RemoteFolder,
+        listing: &Listing,
+    ) -> Result<(), RemoteError> {
+        if listing.objects.iter().any(|name| name == CLUSTER) {
+            match cluster.require(CLUSTER).await {
+                Ok(document) => self.clusters.push((cluster.clone(), document)),
+                Err(error) if error.is_damage() => self.damage.push(error),
+                Err(error) => return Err(error),
             }
+        }
+        for name in listing.folders.iter().filter(|name| is_topic_folder(name)) {
+            self.add_topic(cluster, cluster.join(name)).await?;
         }
         Ok(())
     }
@@ -169,7 +193,10 @@ impl Catalog {
         folder: RemoteFolder,
     ) -> Result<(), RemoteError> {
         match TopicDocument::load(&folder).await {
-            Ok(document) => {
+            Ok(mut document) => {
+                // The controller describes the topic, and may lag behind the brokers' uploads.
+                let uploaded = partition_numbers(&folder).await?.into_iter().max();
+                document.partitions = document.partitions.max(uploaded.map_or(0, |last| last + 1));
                 self.topics.push(FoundTopic { folder, cluster: cluster.clone(), document })
             }
             // Some stores list a folder for a while after its last object is gone.
@@ -181,7 +208,12 @@ impl Catalog {
     }
 }
 
+async fn partition_numbers(topic: &RemoteFolder) -> Result<Vec<i32>, RemoteError> {
+    let numbers = topic.list().await?.folders.into_iter().filter_map(|name| name.parse().ok());
+    Ok(numbers.filter(|number| (0..MAX_PARTITIONS).contains(number)).collect())
+}
+
 async fn has_manifest(topic: &RemoteFolder) -> Result<bool, RemoteError> {
-    let Some(first) = topic.list().await?.folders.into_iter().next() else { return Ok(false) };
-    Ok(!topic.join(&first).list().await?.objects.is_empty())
+    let Some(first) = partition_numbers(topic).await?.into_iter().min() else { return Ok(false) };
+    Ok(!topic.join(&first.to_string()).list().await?.objects.is_empty())
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{Condition, RemoteError, RemoteFolder};
 use klog_os::Os;
 
-pub(super) const FOLDER: &str = "writers";
+const FOLDER: &str = "writers";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct ClaimDocument {

@@ -37,7 +37,7 @@ pub use claim::Claim;
 pub use disk::BucketDisk;
 pub use error::RemoteError;
 pub use folder::RemoteFolder;
-pub use manifest::{Entry, Manifest, Pages};
+pub use manifest::{Entry, Limits, Manifest, Pages};
 pub use reader::{Reader, RemoteBatches, View};
 pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
 pub use store::{Condition, Listing, Object, Pending, Store, Version};

@@ -3,12 +3,15 @@
 //! Older segments are listed in pages, so that neither a commit nor a broker's memory grows with
 //! each of them.
 
+use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::{RemoteError, RemoteFolder, Version};
 use klog_base::{LeaderEpoch, Offset};
+use klog_config::BucketUrl;
 
 pub(super) const MANIFEST: &str = "partition.json";
 pub(super) const PAGE: &str = "page.json";
@@ -76,6 +79,7 @@ impl Entry {
         if !are_in_order(&entries) || has_pages || range != Some((self.base, self.end)) {
             return Err(folder.damaged(PAGE, "its segments do not match the manifest"));
         }
+        follow_move(&mut entries, &folder.url().parent(), partition).await?;
         for entry in entries.iter_mut().filter(|entry| entry.source.is_none()) {
             entry.source.clone_from(&self.source);
         }
@@ -85,6 +89,32 @@ impl Entry {
     fn is_valid(&self) -> bool {
         is_own_name(&self.name) && 0 <= self.base && self.base < self.end
     }
+}
+
+/// Points restored entries to the bucket of the partition `home` if it has their objects: the folder
+/// of their old cluster has moved there.
+async fn follow_move(
+    entries: &mut [Entry],
+    home: &BucketUrl,
+    any: &RemoteFolder,
+) -> Result<(), RemoteError> {
+    let bucket = home.parent().parent().parent();
+    for entries in entries.chunk_by_mut(|a, b| a.source == b.source) {
+        let Some(source) = &entries[0].source else { continue };
+        let Ok(old) = BucketUrl::parse(source) else { continue };
+        let (topic, cluster) = (old.parent(), old.parent().parent());
+        let near = bucket.join(cluster.name()).join(topic.name()).join(old.name());
+        if near == old {
+            continue;
+        }
+        // A folder as a store takes the absence of its root for an outage.
+        any.other(&bucket.to_string())?;
+        let names = any.other(&near.to_string())?.list().await?.folders;
+        for entry in entries.iter_mut().filter(|entry| names.binary_search(&entry.name).is_ok()) {
+            entry.source = Some(near.to_string());
+        }
+    }
+    Ok(())
 }
 
 /// The name of a new segment or page.
@@ -125,14 +155,25 @@ pub struct Manifest {
     /// Segments with records that a later leader lacked. They stay until `retention.ms` is over.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub strays: Vec<Entry>,
+    /// The limits that the leader applies, also those that the topic inherits from the broker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limits: Option<Limits>,
+}
+
+/// The retention of both tiers together and that of the disks, each in ms and in bytes. -1: no limit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Limits {
+    pub total: (i64, i64),
+    pub local: (i64, i64),
 }
 
 impl Manifest {
     /// `None` if the partition has none.
     pub async fn load(folder: &RemoteFolder) -> Result<Option<(Manifest, Version)>, RemoteError> {
-        let Some((manifest, version)) = folder.read::<Manifest>(MANIFEST).await? else {
+        let Some((mut manifest, version)) = folder.read::<Manifest>(MANIFEST).await? else {
             return Ok(None);
         };
+        follow_move(&mut manifest.entries, folder.url(), folder).await?;
         let Manifest { start, entries, strays, .. } = &manifest;
         let has_start = entries.first().is_none_or(|first| (first.base..first.end).contains(start));
         match *start >= 0
@@ -154,6 +195,34 @@ impl Manifest {
             true => Err(Manifest::missing(folder)),
             false => Ok(Manifest::default()),
         }
+    }
+
+    /// The offsets of the segments and pages whose folders are gone.
+    pub async fn missing_offsets(
+        &self,
+        folder: &RemoteFolder,
+    ) -> Result<Vec<Range<i64>>, RemoteError> {
+        let (mut pages, mut listed) = (Pages::new(folder), HashMap::new());
+        let mut missing: Vec<Range<i64>> = Vec::new();
+        for entry in &self.entries {
+            let (segments, is_damaged) = match pages.segments(entry, self.start).await {
+                Err(error) if error.is_damage() => (vec![entry.clone()], true),
+                segments => (segments?, false),
+            };
+            for Entry { name, base, end, source, .. } in segments {
+                if !listed.contains_key(&source) {
+                    let holder =
+                        source.as_ref().map_or(Ok(folder.clone()), |it| folder.other(it))?;
+                    listed.insert(source.clone(), holder.list().await?.folders);
+                }
+                match missing.last_mut() {
+                    _ if !is_damaged && listed[&source].binary_search(&name).is_ok() => {}
+                    Some(last) if last.end == base => last.end = end,
+                    _ => missing.push(base.max(self.start)..end),
+                }
+            }
+        }
+        Ok(missing)
     }
 
     /// The error for a partition that needs a manifest and has none.

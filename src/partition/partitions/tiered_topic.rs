@@ -28,6 +28,7 @@ impl Partitions {
         // The brokers' default may have changed.
         config.compact = false;
         config.tiering.source = entry.source().map(str::to_owned);
+        config.tiering.source_partitions = entry.source_partitions();
         (!self.has_bucket).then_some("this node needs klog.remote.url to read its bucket")
     }
 

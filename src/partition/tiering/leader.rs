@@ -12,7 +12,8 @@ use klog_base::{LeaderEpoch, Offset, millis};
 use klog_log::{Deletion, StorageError, Upload};
 use klog_os::steady_ms;
 use klog_remote::{
-    Archive, ArchiveRules, BLOCK_BYTES, LocalLog, Manifest, RemoteError, Retention, write_segment,
+    Archive, ArchiveRules, BLOCK_BYTES, Limits, LocalLog, Manifest, RemoteError, Retention,
+    write_segment,
 };
 
 /// Retention gets its turn after so many uploads.
@@ -114,6 +115,8 @@ impl TieredReplica {
     fn local_log(&self, epoch: LeaderEpoch) -> Result<LocalLog, RemoteError> {
         let local = self.with_log(|replica| {
             let (log, number) = (&replica.log, self.partition.id.partition.get());
+            let tiering = &log.config().tiering;
+            let source = tiering.source.clone().filter(|_| number < tiering.source_partitions);
             let leader = replica.leader().filter(|leader| leader.epoch() == epoch);
             Ok::<_, StorageError>(leader.map(|leader| LocalLog {
                 start: log.start(),
@@ -123,7 +126,7 @@ impl TieredReplica {
                 awaits_bucket: replica.awaits_bucket(),
                 relies_on_bucket: log.relies_on_bucket(),
                 gives_up_bucket: false,
-                source: log.config().tiering.source.clone().map(|source| (source, number)),
+                source: source.map(|source| (source, number)),
             }))
         });
         local?.ok_or(RemoteError::Outdated)
@@ -141,12 +144,12 @@ impl TieredReplica {
     /// Total retention: commits the new start, and then deletes local records below it.
     async fn retain(&self, epoch: LeaderEpoch) -> Result<(), RemoteError> {
         let mut archive = self.open(epoch, false).await?;
+        let config = self.partition.log().config().clone();
+        let (total, local) = (config.total_retention(), config.local_retention());
+        archive.note_limits(Limits { total, local }).await?;
         let (before, now) = (archive.manifest()?, self.tiering.os.clock.now());
-        let limits = {
-            let log = self.partition.log();
-            let (ms, bytes) = log.config().total_retention();
-            Retention { ms, bytes, local_bytes: log.bytes_from(before.end()), now }
-        };
+        let local_bytes = self.partition.log().bytes_from(before.end());
+        let limits = Retention { ms: total.0, bytes: total.1, local_bytes, now };
         let mut manifest = archive.retain(limits).await?;
         if manifest.entries.is_empty()
             && let Some(start) = self.with_log(|replica| replica.log.start_after_retention(now))?

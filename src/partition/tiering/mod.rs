@@ -26,7 +26,7 @@ use klog_base::{Counter, LeaderEpoch, Offset};
 use klog_config::{BrokerConfig, RemoteConfig};
 use klog_meta::Image;
 use klog_os::{Os, Tasks};
-use klog_remote::catalog::topic_folder;
+use klog_remote::catalog::{cluster_folder, topic_folder};
 use klog_remote::{Archive, Manifest, Reader, RemoteError, RemoteFolder};
 use klog_replica::ReplicationQuota;
 
@@ -119,10 +119,8 @@ impl Tiering {
             .enable_all()
             .build()?;
         let quota = || Mutex::new(ReplicationQuota::new(QUOTA_WINDOWS.0, QUOTA_WINDOWS.1));
-        // Kafka allows any text as the id.
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
         Ok(Arc::new(Tiering {
-            folder: bucket.join(&cluster_id.replace(|c| !is_plain(c), "_")),
+            folder: cluster_folder(bucket, cluster_id),
             reader: Reader::new(config.remote.cache_bytes, runtime.handle()),
             stats: TieringStats::default(),
             config: config.remote.clone(),

@@ -93,3 +93,104 @@ fn restore_needs_the_right_to_alter_the_cluster() {
     );
     nodes.klog("topics create t -c remote.storage.enable=true").text();
 }
+
+#[test]
+fn restored_topic_keeps_the_retention_of_the_old_brokers() {
+    let mut nodes = Nodes::new();
+    let mut raw = start(&mut nodes, 1, "--set log.retention.ms=-1");
+    nodes
+        .klog(&format!("topics create t {}", SMALL_TOPIC.replace("-c retention.ms=-1", "")))
+        .text();
+    raw.fill(0..100);
+    raw.until_local_start(80);
+    until_copied(&nodes, "\"name\":\"t\"");
+    nodes.wipe(1);
+    let mut raw = start(&mut nodes, 2, "");
+    nodes.klog(&format!("topics restore t --from {}", url(&nodes))).text();
+    raw.fill(90..130);
+    raw.until_local_start(110);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..130));
+}
+
+#[test]
+fn restore_fails_if_uploaded_segments_are_gone() {
+    let (mut nodes, _) = with_records(100);
+    until_copied(&nodes, "\"name\":\"t\"");
+    nodes.wipe(1);
+    for block in &logs_below(&bucket(&nodes))[2..4] {
+        fs::remove_dir_all(block.parent().unwrap()).unwrap();
+    }
+    start(&mut nodes, 2, "");
+    let restore = format!("topics restore t --from {}", url(&nodes));
+    assert_refused(&nodes, &restore, "lacks the objects of t-0 for the offsets 20..40");
+    assert_eq!(nodes.klog("consume t -e -o 40").text(), lines(40..90));
+}
+
+#[test]
+fn expired_description_is_written_again() {
+    let (nodes, _) = with_records(30);
+    let documents = || {
+        let mut all = files_below(&bucket(&nodes));
+        all.retain(|it| it.ends_with("cluster.json") || it.ends_with("topic.json"));
+        Some(all).filter(|all| all.len() == 2)
+    };
+    until("the cluster is described", documents).iter().for_each(|it| fs::remove_file(it).unwrap());
+    until("the cluster is described again", documents);
+}
+
+#[test]
+fn restore_needs_neither_a_new_id_nor_a_current_catalog() {
+    let (mut nodes, _) = with_records(100);
+    until_copied(&nodes, "\"name\":\"t\"");
+    let find = |nodes: &Nodes, name: &str| {
+        files_below(&bucket(nodes)).into_iter().find(|it| it.ends_with(name))
+    };
+    let document = find(&nodes, "topic.json").unwrap();
+    let outdated = fs::read(&document).unwrap();
+    nodes.klog("topics alter t --partitions 2").text();
+    until("the new partition has a manifest", || find(&nodes, "1/partition.json"));
+    nodes.kill(1);
+    fs::write(&document, outdated).unwrap();
+    fs::remove_file(find(&nodes, "cluster.json").unwrap()).unwrap();
+
+    let properties = fs::read_to_string(nodes.dir(1).join("meta.properties")).unwrap();
+    let properties = properties.split_inclusive('\n').filter(|it| !it.starts_with("directory.id"));
+    fs::create_dir_all(nodes.dir(2)).unwrap();
+    fs::write(nodes.dir(2).join("meta.properties"), String::from_iter(properties)).unwrap();
+    start(&mut nodes, 2, "");
+    let said = nodes.klog(&format!("topics restore --all --from {}", url(&nodes))).text();
+    assert!(said.contains("90 offsets in 2 partitions"), "{said}");
+}
+
+#[test]
+fn restored_records_follow_a_moved_bucket() {
+    let (mut nodes, _) = with_records(100);
+    until_copied(&nodes, "\"name\":\"t\"");
+    nodes.wipe(1);
+    let elsewhere = nodes.path("elsewhere");
+    fs::rename(bucket(&nodes), &elsewhere).unwrap();
+    start(&mut nodes, 2, "");
+    nodes.klog(&format!("topics restore t --from file://{}", elsewhere.display())).text();
+    nodes.stop(2);
+    let old = fs::read_dir(&elsewhere).unwrap().next().unwrap().unwrap();
+    fs::rename(old.path(), bucket(&nodes).join(old.file_name())).unwrap();
+    fs::remove_dir(elsewhere).unwrap();
+    start(&mut nodes, 2, "");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..90));
+}
+
+#[test]
+fn partition_added_after_a_restore_is_empty() {
+    let (mut nodes, _) = with_records(100);
+    until_copied(&nodes, "\"name\":\"t\"");
+    nodes.wipe(1);
+    start(&mut nodes, 2, "");
+    let old = logs_below(&bucket(&nodes))[0].ancestors().nth(2).unwrap().to_owned();
+    nodes.klog(&format!("topics restore t --from {}", url(&nodes))).text();
+    // As if the old cluster had added a partition too.
+    let mut copy = std::process::Command::new("cp");
+    assert!(copy.arg("-a").arg(&old).arg(old.with_file_name("1")).status().unwrap().success());
+    nodes.klog("topics alter t --partitions 2").text();
+    nodes.klog_with("produce t -p 1", b"first\n").text();
+    assert_eq!(nodes.klog("consume t -p 1 -e").text(), "first\n");
+}

@@ -1,14 +1,15 @@
 //! `klog topics restore`
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::ops::Range;
 
 use anyhow::{Context as _, anyhow};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use klog_base::{ErrorCode, TopicName};
 use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, NewTopic, OffsetSpec};
 use klog_config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
-use klog_remote::Manifest;
 use klog_remote::catalog::{Catalog, FoundTopic, GroupOffset, load_offsets, offset_copies};
+use klog_remote::{Limits, Manifest};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -68,13 +69,20 @@ struct RestoredPartition {
     newest_at: Option<i64>,
     /// The old partition has had at least so many offsets more.
     missing: i64,
+    /// The offsets whose objects are gone.
+    #[serde(skip)]
+    lost: Vec<Range<i64>>,
+    #[serde(skip)]
+    limits: Option<Limits>,
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let catalog = args.bucket.catalog(&args.from).await?;
     let admin = admin(&args.common).await?;
     let target = admin.describe_cluster().await.map_err(explain)?;
-    let topics = choose(&args, &catalog, &target.cluster_id)?;
+    let live = admin.list_topics().await.map_err(explain)?;
+    let live = HashSet::from_iter(live.iter().map(|topic| topic.id.to_string()));
+    let topics = choose(&args, &catalog, &target.cluster_id, &live)?;
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
     for error in catalog.damage.iter().filter(|_| args.all) {
         outcome.failed(error.clone().into());
@@ -100,14 +108,21 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     outcome.finish()
 }
 
-/// Chooses one topic of the bucket for each name.
-fn choose<'a>(args: &Args, catalog: &'a Catalog, own: &str) -> anyhow::Result<Vec<&'a FoundTopic>> {
+/// Chooses one topic of the bucket for each name. `live` has the ids of this cluster's topics: new
+/// disks may have got the id of the old cluster.
+fn choose<'a>(
+    args: &Args,
+    catalog: &'a Catalog,
+    own: &str,
+    live: &HashSet<String>,
+) -> anyhow::Result<Vec<&'a FoundTopic>> {
     let mut by_name: BTreeMap<&str, Vec<&FoundTopic>> = BTreeMap::new();
     for topic in &catalog.topics {
         let (name, is_addressed) = (&topic.document.name, topic.folder.url().contains(&args.from));
         let is_meant = args.all || args.names.iter().any(|it| it.as_str() == name);
         // The objects of a deleted topic go with its entry in the trash.
-        let is_own = topic.cluster.url().name() == own;
+        let is_own = live.contains(&topic.document.id)
+            || topic.document.is_deleted && topic.cluster.url().name() == own;
         if is_meant && !is_own && (is_addressed || !topic.document.is_deleted) {
             by_name.entry(name).or_default().push(topic);
         }
@@ -171,17 +186,41 @@ async fn restore(
     let name = TopicName::new(&topic.document.name)?;
     let failed = || format!("cannot restore topic {name}");
     let load = async |partition: i32| {
-        let manifest = Manifest::of_partition(&topic.partition(partition)).await?;
+        let folder = topic.partition(partition);
+        let manifest = Manifest::of_partition(&folder).await?;
+        let mut lost = manifest.missing_offsets(&folder).await?;
+        if !lost.is_empty() {
+            // The retention of a running cluster may have deleted them meanwhile.
+            let start = Manifest::of_partition(&folder).await?.start;
+            lost.retain(|offsets| offsets.end > start);
+        }
         let (earliest, end) = (manifest.start, manifest.end().get());
         let newest_at = manifest.entries.last().map(|last| last.newest_ms);
         let missing = manifest.known_end.saturating_sub(end).max(0);
-        anyhow::Ok(RestoredPartition { partition, earliest, end, newest_at, missing })
+        let limits = manifest.limits;
+        anyhow::Ok(RestoredPartition { partition, earliest, end, newest_at, missing, lost, limits })
     };
     let partitions =
         stream::iter(0..topic.document.partitions).map(load).buffered(PARALLEL_REQUESTS);
     let mut partitions: Vec<RestoredPartition> =
         partitions.try_collect().await.with_context(failed)?;
-    create(admin, &name, topic, replicas, dry_run).await?;
+    let mut configs = topic.document.configs.clone();
+    if !add_retention(&mut configs, &partitions) {
+        tracing::warn!(
+            "the bucket does not have the retention that topic {name} inherited, so the topic gets none; `klog topics alter` sets retention.ms and retention.bytes"
+        );
+    }
+    create(admin, &name, topic, configs, replicas, dry_run).await?;
+    for RestoredPartition { partition, lost, .. } in
+        partitions.iter().filter(|it| !it.lost.is_empty())
+    {
+        let offsets = Vec::from_iter(lost.iter().map(|offsets| format!("{offsets:?}"))).join(", ");
+        let url = klog_base::quoted(topic.partition(*partition).url().to_string());
+        outcome.failed(advise(
+            anyhow!("the bucket lacks the objects of {name}-{partition} for the offsets {offsets}"),
+            format!("`klog dump-segment --verify {url}` lists the objects to bring back"),
+        ));
+    }
     let mut served = Ok(());
     if !dry_run {
         served = until_served(admin, &name, &mut partitions).await.with_context(|| {
@@ -199,6 +238,12 @@ async fn restore(
             ..CommittedOffset::at(restored.end.min(*offset))
         };
         groups.entry(group).or_default().insert((name.clone(), *partition), committed);
+    }
+    if partitions.iter().any(|it| it.end > it.earliest) {
+        note(format!(
+            "topic {name} reads its old records in {}; they are lost if the old cluster deletes them",
+            topic.folder.url()
+        ));
     }
     let mut committed = Vec::new();
     for (group, offsets) in groups {
@@ -224,14 +269,37 @@ async fn restore(
     served.map(|()| RestoredTopic { topic, change: "restore", from, partitions, groups: committed })
 }
 
+/// Gives a topic the longest retention that it had, so that this cluster's defaults delete nothing.
+/// Returns false if a limit is unknown, and was lifted therefore.
+fn add_retention(configs: &mut BTreeMap<String, String>, partitions: &[RestoredPartition]) -> bool {
+    let longest = |limits: Vec<i64>| limits.into_iter().max_by_key(|it| (*it < 0, *it));
+    let has_records = partitions.iter().any(|it| it.end > it.earliest);
+    let mut is_known = true;
+    for (unit, of) in [("ms", (|it| it.0) as fn((i64, i64)) -> i64), ("bytes", |it| it.1)] {
+        let limits = || partitions.iter().filter_map(|it| it.limits);
+        let (key, local_key) = (format!("retention.{unit}"), format!("local.retention.{unit}"));
+        let own = configs.get(&key).and_then(|it| it.trim().parse().ok());
+        let total = longest(limits().map(|it| of(it.total)).chain(own).collect());
+        is_known &= total.is_some() || !has_records;
+        let Some(total) = total.or(has_records.then_some(-1)) else { continue };
+        configs.insert(key, total.to_string());
+        if let Some(local) = longest(limits().map(|it| of(it.local)).collect()) {
+            // -2 follows the total retention.
+            let local = if local == total { -2 } else { local };
+            configs.entry(local_key).or_insert(local.to_string());
+        }
+    }
+    is_known
+}
+
 async fn create(
     admin: &Admin,
     name: &TopicName,
     topic: &FoundTopic,
+    mut configs: BTreeMap<String, String>,
     replicas: i16,
     dry_run: bool,
 ) -> anyhow::Result<()> {
-    let mut configs = topic.document.configs.clone();
     // These name brokers of the old cluster.
     configs.retain(|key, _| !key.ends_with(".replication.throttled.replicas"));
     configs.insert(REMOTE_STORAGE_ENABLE.to_owned(), "true".to_owned());
@@ -248,7 +316,7 @@ async fn create(
         None => Ok(()),
         Some(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => Err(advise(
             anyhow!("topic {name} already exists"),
-            "if a client has created it again: stop the clients, and delete the new topic first",
+            "an earlier restore or a client has created it. `klog topics describe` shows its offsets; a new restore needs the name free",
         )),
         Some(error) => Err(explain(error).context(format!("cannot restore topic {name}"))),
     }
