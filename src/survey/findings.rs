@@ -66,5 +66,6 @@ pub fn about(node: &NodeRow) -> Option<String> {
             format!("node {id} does not answer at {at}")
         }
         State::DiskFailed => format!("node {id} has a failed log directory"),
+        State::BucketFailed => format!("tiered storage is stalled on node {id}"),
     })
 }

@@ -59,6 +59,8 @@ pub enum Controllers {
 pub struct Told {
     pub dirs: Option<Vec<LogDir>>,
     pub klog_version: Option<String>,
+    /// The reason why tiered storage does not work.
+    pub bucket_failure: Option<String>,
     /// The time when `dirs` arrived.
     pub at: Instant,
 }
@@ -199,7 +201,11 @@ async fn ask(admin: &Admin, broker: i32) -> Option<Told> {
     };
     let at = Instant::now();
     let klog_version = admin.klog_version(broker).await.ok().flatten();
-    Some(Told { dirs, klog_version, at })
+    let bucket_failure = match dirs.is_some() && klog_version.is_some() {
+        true => admin.bucket_failure(broker).await.ok().flatten(),
+        false => None,
+    };
+    Some(Told { dirs, klog_version, bucket_failure, at })
 }
 
 /// `host:port`, with brackets around an IPv6 address.

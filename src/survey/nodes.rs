@@ -26,6 +26,8 @@ pub enum State {
     Unreachable,
     /// A log directory of the broker has failed.
     DiskFailed,
+    /// The broker cannot use the bucket of tiered storage.
+    BucketFailed,
     Unknown,
 }
 
@@ -38,6 +40,7 @@ impl State {
             State::Offline => "offline",
             State::Unreachable => "unreachable",
             State::DiskFailed => "disk-failed",
+            State::BucketFailed => "bucket-failed",
             State::Unknown => "unknown",
         }
     }
@@ -45,7 +48,11 @@ impl State {
     fn is_wrong(self) -> bool {
         match self {
             State::Online | State::Observer | State::Unknown => false,
-            State::Fenced | State::Offline | State::Unreachable | State::DiskFailed => true,
+            State::Fenced
+            | State::Offline
+            | State::Unreachable
+            | State::DiskFailed
+            | State::BucketFailed => true,
         }
     }
 }
@@ -194,6 +201,7 @@ fn broker_state(fenced: bool, told: Option<&Told>) -> State {
         Some(told) if told.dirs.iter().flatten().any(|dir| dir.error.is_some()) => {
             State::DiskFailed
         }
+        Some(told) if told.bucket_failure.is_some() => State::BucketFailed,
         Some(_) => State::Online,
     }
 }

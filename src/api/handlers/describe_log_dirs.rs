@@ -1,7 +1,8 @@
 //! DescribeLogDirs (key 35), v1 to v5. The log directories with the requested partitions (null:
 //! all) and their sizes. A partition that is being moved to a directory is there too, as a future
 //! replica with its lag. An offline directory is error 56. v3: a top-level error; v4: the size and
-//! free space of the file system; v5: whether the directory is cordoned.
+//! free space of the file system; v5: whether the directory is cordoned. klog's own tagged field has
+//! the reason why tiered storage does not work.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,21 +13,25 @@ use klog_node::Call;
 use klog_node::Node;
 use klog_partition::{FutureLog, Partition};
 use klog_server::Reply;
-use klog_wire::Fields as _;
 use klog_wire::describe_log_dirs::{
     DescribableLogDirTopic, DescribeLogDirsPartition, DescribeLogDirsRequest,
     DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
+use klog_wire::{Fields as _, UnknownTags};
 
 pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
-        let describe =
-            tokio::task::spawn_blocking(move || describe(&node, request.topics.as_deref()));
-        match describe.await {
-            Ok(results) => DescribeLogDirsResponse { results, ..Default::default() },
-            Err(_) => DescribeLogDirsResponse::failed(ErrorCode::UnknownServerError),
-        }
+        let describe = tokio::task::spawn_blocking(move || {
+            let failure = node.tiering.as_ref().and_then(|tiering| tiering.failure());
+            DescribeLogDirsResponse {
+                results: describe(&node, request.topics.as_deref()),
+                unknown_tags: UnknownTags::of_klog(failure.map(Into::into)),
+                ..Default::default()
+            }
+        });
+        let failed = |_| DescribeLogDirsResponse::failed(ErrorCode::UnknownServerError);
+        describe.await.unwrap_or_else(failed)
     })
 }
 

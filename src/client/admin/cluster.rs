@@ -164,6 +164,19 @@ impl Admin {
         Ok(dirs.collect())
     }
 
+    /// The reason why tiered storage does not work on a broker. Only klog reports one.
+    ///
+    /// # Errors
+    /// If the broker does not answer, or refuses.
+    pub async fn bucket_failure(&self, broker: i32) -> Result<Option<String>, ClientError> {
+        let request = DescribeLogDirsRequest { topics: Some(Vec::new()), ..Default::default() };
+        let connection = self.client.broker(broker, Purpose::General).await?;
+        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        ClientError::check(response.error_code, None, || format!("broker {broker}"))?;
+        let reason = response.unknown_tags.klog().map(|text| String::from_utf8_lossy(text));
+        Ok(reason.map(|text| text.replace(char::is_control, " ")))
+    }
+
     /// Describes a broker's features and API versions, and the finalized features of the cluster.
     ///
     /// # Errors

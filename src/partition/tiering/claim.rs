@@ -8,6 +8,9 @@ use super::Tiering;
 use klog_base::millis;
 use klog_remote::{Claim, RemoteError};
 
+/// So many failed rounds in a row are an outage.
+const OUTAGE_FAILURES: u32 = 3;
+
 /// Whether this node may write; `None` while it finds that out.
 pub(super) type ClaimState = Option<Result<(), RemoteError>>;
 
@@ -27,6 +30,7 @@ impl Tiering {
 
     async fn keep_claim(self: Arc<Tiering>, state: watch::Sender<ClaimState>) {
         let claim = Claim::new(&self.folder, self.partitions.replication.broker, &self.os);
+        let mut failures = 0_u32;
         loop {
             let round = async {
                 self.check_store().await?;
@@ -42,9 +46,12 @@ impl Tiering {
                 tracing::error!(
                     "{twin}, so one of the two is a copy. This node only reads the bucket, and keeps its local segments. To let it write, stop the other node and restart this one"
                 );
+                *self.outage.lock() = Some(twin.clone());
                 state.send_replace(Some(Err(twin)));
                 return;
             }
+            failures = if outcome.is_ok() { 0 } else { failures.saturating_add(1) };
+            *self.outage.lock() = outcome.clone().err().filter(|_| failures >= OUTAGE_FAILURES);
             // One failed request takes no claim away.
             if *state.borrow() != Some(Ok(())) {
                 state.send_replace(Some(outcome));

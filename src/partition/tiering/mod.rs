@@ -71,6 +71,8 @@ pub struct Tiering {
     manifest_requests: Semaphore,
     copy_quota: Mutex<ReplicationQuota>,
     fetch_quota: Mutex<ReplicationQuota>,
+    /// The reason why the store has failed for a while.
+    outage: Mutex<Option<RemoteError>>,
     /// The last failures in the log, by the steady clock: of the store, and of its contents.
     reported_ms: [AtomicI64; 2],
 }
@@ -93,6 +95,8 @@ pub struct Tier {
     /// The offsets whose last read has met damage, with the time by the steady clock.
     damaged: Mutex<Vec<(Offset, i64)>>,
     is_beginning: AtomicBool,
+    /// The reason why the worker's rounds have failed for a while.
+    stall: Mutex<Option<RemoteError>>,
 }
 
 impl Tiering {
@@ -134,6 +138,7 @@ impl Tiering {
             manifest_requests: Semaphore::new(MANIFEST_REQUESTS),
             copy_quota: quota(),
             fetch_quota: quota(),
+            outage: Mutex::default(),
             reported_ms: [i64::MIN; 2].map(AtomicI64::new),
         }))
     }
@@ -161,6 +166,16 @@ impl Tiering {
             self.folder.check_conditions(&name).await
         };
         self.checked.get_or_try_init(check).await.copied()
+    }
+
+    /// The reason why tiered storage does not work on this broker.
+    pub fn failure(&self) -> Option<String> {
+        let stall = |partition: &Arc<Partition>| {
+            let tier = partition.tier.lock().clone()?;
+            Some(format!("{}: {}", partition.id, tier.stall.lock().as_ref()?))
+        };
+        let outage = self.outage.lock().as_ref().map(RemoteError::to_string);
+        outage.or_else(|| self.partitions.online().iter().find_map(stall))
     }
 
     /// Takes the throttles of the newest metadata, and wakes the replicas with a new role.
@@ -203,6 +218,7 @@ impl Tiering {
                 loading: Mutex::default(),
                 damaged: Mutex::default(),
                 is_beginning: AtomicBool::new(false),
+                stall: Mutex::default(),
             });
             self.spawn(worker::run(self.replica(partition, &tier)));
             tier

@@ -36,7 +36,7 @@ pub(super) async fn run(replica: TieredReplica) {
         };
         let pause = match done {
             Ok(has_more) => {
-                failures = 0;
+                (failures, *tier.stall.lock()) = (0, None);
                 if has_more { Duration::ZERO } else { interval }
             }
             Err(error) => {
@@ -45,6 +45,9 @@ pub(super) async fn run(replica: TieredReplica) {
                     matches!(error, RemoteError::Conflict { .. } | RemoteError::Fenced { .. });
                 if !is_race || failures > QUIET_CONFLICTS {
                     replica.report(&error, "tiered storage is stalled, and local segments stay");
+                }
+                if failures > QUIET_CONFLICTS && error != RemoteError::Outdated {
+                    *tier.stall.lock() = Some(error);
                 }
                 (FIRST_PAUSE * 2_u32.pow(failures.min(16) - 1)).min(interval)
             }

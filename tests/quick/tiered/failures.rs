@@ -23,8 +23,13 @@ fn outage_keeps_local_segments_and_offsets() {
     assert_eq!(raw.offset_at(FIRST_MS), Err(ErrorCode::KafkaStorageError));
     assert_eq!(raw.offset_at(EARLIEST_LOCAL), Ok(80));
     assert_eq!(raw.fetch_from(80, 0).unwrap().len(), 120);
+    let doctor =
+        until("doctor finds the outage", || Some(nodes.klog("doctor")).filter(|it| !it.ok));
+    let said = String::from_utf8(doctor.stdout).unwrap();
+    assert!(said.contains("stalled on node 1") && said.contains("does not exist"), "{said}");
     fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
     raw.until_local_start(180);
+    until("the cluster is healthy", || nodes.klog("cluster").ok.then_some(()));
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..200));
 }
 
