@@ -7,8 +7,20 @@
 pub use tracing::*;
 
 /// The start of a module's path, and the start of its logger's name. The first match counts.
-const PREFIXES: [(&str, &str); 3] =
-    [("klog_cli::", "klog::"), ("klog_node", "klog::api"), ("klog_", "klog::")];
+const PREFIXES: [(&str, &str); 11] = [
+    ("klog_cli::", "klog::"),
+    ("klog_node", "klog::api"),
+    // The engines of commands log under the names of their commands.
+    ("klog_joining::join", "klog::cmd::serve::neighbours"),
+    ("klog_joining", "klog::cmd::serve"),
+    ("klog_mirror::retries", "klog::cmd::mirror::copy"),
+    ("klog_mirror", "klog::cmd::mirror"),
+    ("klog_placement::removal", "klog::cmd::cluster::moves::remove"),
+    ("klog_placement", "klog::cmd::cluster::moves"),
+    ("klog_survey::lag", "klog::cmd::groups::lag"),
+    ("klog_survey::lookup", "klog::cluster"),
+    ("klog_", "klog::"),
+];
 
 /// The name of a module's logger, computed at compile time.
 #[doc(hidden)]
@@ -99,6 +111,8 @@ mod tests {
             ("klog_node::fetch", "klog::api::fetch"),
             ("klog_cli::cmd::serve", "klog::cmd::serve"),
             ("klog_cluster::fetcher", "klog::cluster::fetcher"),
+            ("klog_joining::join", "klog::cmd::serve::neighbours"),
+            ("klog_joining::peers", "klog::cmd::serve::peers"),
             ("klog::testing", "klog::testing"),
         ] {
             assert_eq!(LoggerName::of(module).as_str(), logger);
