@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klog_base::{count, quoted};
+use klog_client::GroupType;
 use klog_client::{GroupState, Reassignment, TopicDescription};
 use klog_survey::lag::Group;
 use klog_survey::partitions::Lack;
@@ -146,6 +147,8 @@ fn retention(cluster: &Cluster, group: &Group, findings: &mut Findings) {
         true => "groups list".to_owned(),
         false => format!("groups describe {}", quoted(id)),
     };
+    // A share group finishes records out of order.
+    let up_to = if group.listing.kind == Some(GroupType::Share) { "up to " } else { "" };
     for (topic, positions) in group.topics().filter(|(it, _)| cluster.has_retention(it)) {
         let unread_before = |limit: &dyn Fn(i32) -> Option<i64>| {
             let unread =
@@ -159,7 +162,7 @@ fn retention(cluster: &Cluster, group: &Group, findings: &mut Findings) {
             let is_empty = group.listing.state == Some(GroupState::Empty);
             findings.add(
                 (if is_empty { Warning } else { Error }, "records-lost"),
-                format!("group {id} has lost {} of {topic}", count(lost, "record")),
+                format!("group {id} has lost {up_to}{} of {topic}", count(lost, "record")),
                 "retention or a trim deleted them before the group read them; add consumers, \
                  lengthen the retention, or delete the group if it is unused",
                 &command,
@@ -167,7 +170,10 @@ fn retention(cluster: &Cluster, group: &Group, findings: &mut Findings) {
         } else if expiring > 0 {
             findings.add(
                 (Warning, "records-expiring"),
-                format!("group {id} is about to lose {} of {topic}", count(expiring, "record")),
+                format!(
+                    "group {id} is about to lose {up_to}{} of {topic}",
+                    count(expiring, "record")
+                ),
                 format!(
                     "they are unread, and older than {EXPIRING_PERCENT} % of retention.ms; add \
                      consumers or lengthen the retention"

@@ -30,9 +30,9 @@ impl Position {
         self.unfinished.or_else(|| Some(self.records_before(end?)))
     }
 
-    /// The records between the committed offset and `offset`.
+    /// The unread records before `offset`. For a share group this is an upper limit.
     pub fn records_before(self, offset: i64) -> i64 {
-        offset.saturating_sub(self.committed).max(0)
+        offset.saturating_sub(self.committed).min(self.unfinished.unwrap_or(i64::MAX)).max(0)
     }
 }
 
@@ -288,5 +288,12 @@ mod tests {
     #[test]
     fn lag_of_a_share_group_is_its_unfinished_records() {
         assert_eq!(total(Some(2), [LogEnd::At(10), LogEnd::Unknown]), (2, Some(4)));
+    }
+
+    #[test]
+    fn finished_records_of_a_share_group_are_not_unread() {
+        let position = |unfinished| Position { partition: 0, committed: 0, unfinished };
+        let unread = [None, Some(1), Some(95)].map(|it| position(it).records_before(90));
+        assert_eq!(unread, [90, 1, 90]);
     }
 }

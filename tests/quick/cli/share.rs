@@ -76,7 +76,10 @@ fn groups_top_and_doctor_see_the_same_share_group() {
 
     klog(&server, "topics trim t --before 30 --yes");
     let findings = user.until_found(&["records-lost"]);
-    assert_eq!(field(&findings, "records-lost", "problem"), "group g has lost 20 records of t");
+    assert_eq!(
+        field(&findings, "records-lost", "problem"),
+        "group g has lost up to 20 records of t"
+    );
 }
 
 #[test]
