@@ -98,6 +98,12 @@ impl RemoteFolder {
         found.map(|object| object.bytes).ok_or_else(|| self.missing(name))
     }
 
+    /// The version of an object that has to exist, whatever its content.
+    pub async fn version(&self, name: &str) -> Result<Version, RemoteError> {
+        let found = self.store.get(self.url.join(name)).await?;
+        found.map(|object| object.version).ok_or_else(|| self.missing(name))
+    }
+
     pub fn put(&self, name: &str, bytes: Bytes) -> Pending<Version> {
         self.store.put(self.url.join(name), bytes, Condition::Always)
     }

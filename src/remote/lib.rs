@@ -26,6 +26,7 @@ mod error;
 mod folder;
 mod manifest;
 mod reader;
+mod rebuild;
 mod segment;
 mod store;
 #[cfg(test)]
@@ -39,6 +40,7 @@ pub use error::RemoteError;
 pub use folder::RemoteFolder;
 pub use manifest::{Entry, Limits, Manifest, Pages};
 pub use reader::{Reader, RemoteBatches, View};
+pub use rebuild::Rebuild;
 pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
 pub use store::{Condition, Listing, Object, Pending, Store, Version};
 pub use verify::verify_segment;

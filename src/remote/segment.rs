@@ -12,9 +12,9 @@ use futures_util::stream::FuturesUnordered;
 use serde::{Deserialize, Serialize};
 
 use super::folder::document;
-use super::manifest::new_name;
+use super::manifest::{PAGE, new_name};
 use super::{Entry, RemoteError, RemoteFolder, blocking};
-use klog_base::Offset;
+use klog_base::{Millis, Offset};
 use klog_log::file_names::LOG_SUFFIX;
 use klog_log::{Upload, file_name, snapshot_entries};
 use klog_os::{FileSlice, Os};
@@ -84,6 +84,48 @@ impl SegmentIndex {
 }
 
 impl Entry {
+    /// Describes the segment in a folder, from all of its objects. `None` for the folder of a page.
+    pub(super) async fn read(
+        partition: &RemoteFolder,
+        name: &str,
+        now: Millis,
+    ) -> Result<Option<Entry>, RemoteError> {
+        let folder = partition.join(name);
+        let objects = folder.list().await?.objects;
+        if objects.iter().all(|it| it == PAGE) {
+            return Ok(None);
+        }
+        let index: SegmentIndex = folder.require(INDEX).await?;
+        let range = index.blocks.first().zip(index.blocks.last());
+        let range = range.map(|(first, last)| first.base..last.end);
+        let range = range.filter(|range| 0 <= range.start && !range.is_empty());
+        let range = range.ok_or_else(|| folder.damaged(INDEX, "it has no offsets"))?;
+        let mut entry = Entry {
+            name: name.to_owned(),
+            base: range.start,
+            end: range.end,
+            index_bytes: document(&index).len() as u64,
+            max_timestamp: -1,
+            has_snapshot: objects.iter().any(|it| it == SNAPSHOT),
+            ..Entry::default()
+        };
+        for block in SegmentIndex::load(&folder, &entry).await?.blocks {
+            let mut first = block.base;
+            for batch in batches(&block.load(&folder).await?) {
+                let epoch = batch.header.map_or(-1, |header| header.partition_leader_epoch);
+                if epoch >= 0 && entry.epochs.last().is_none_or(|(last, _)| *last != epoch) {
+                    entry.epochs.push((epoch, first));
+                }
+                entry.last_crc = batch.header.and_then(|header| header.original_crc());
+                first = batch.last_offset.saturating_add(1);
+            }
+            entry.bytes += u64::from(block.bytes);
+            entry.max_timestamp = entry.max_timestamp.max(block.max_timestamp);
+        }
+        entry.newest_ms = if entry.max_timestamp >= 0 { entry.max_timestamp } else { now.0 };
+        Ok(Some(entry))
+    }
+
     /// The original checksum of the batch that has `offset`. `None` also if its objects are damaged.
     pub(super) async fn crc_at(
         &self,

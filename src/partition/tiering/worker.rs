@@ -79,11 +79,13 @@ impl TieredReplica {
         damage_end: Option<Offset>,
     ) {
         let (id, url) = (&self.partition.id, quoted(self.tier.folder.url().to_string()));
+        let topic_url = quoted(self.tier.folder.url().parent().to_string());
         let trim =
             |end| format!("`klog topics trim {} -p {} --before {end}`", id.topic, id.partition);
         let remedy = match (error, damage_end) {
             _ if error.is_about_manifest() => format!(
-                "; check klog.remote.url, or bring the manifest back. {} gives up all records that are not on this disk",
+                "; check klog.remote.url; `klog dump-segment --repair --in-place {topic_url} -p {}` rebuilds the manifest from intact segments. {} gives up all records that are not on this disk",
+                id.partition,
                 trim(self.partition.log().start())
             ),
             (RemoteError::Missing { .. } | RemoteError::Damaged { .. }, Some(end)) => format!(

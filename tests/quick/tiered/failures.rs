@@ -66,17 +66,43 @@ fn earlier_manifest_is_a_gap_and_no_retention() {
     raw.fill(0..100);
     raw.until_local_start(80);
     nodes.kill(1);
-    let (blocks, newest) = (logs_below(&bucket(&nodes)), fs::read(&manifest).unwrap());
+    let blocks = logs_below(&bucket(&nodes));
     fs::write(&manifest, empty).unwrap();
     let mut raw = start(&mut nodes, 1, "");
     nodes.until_logged(1, "ends at offset 0, but the local log starts at 80");
     let failure = until("the fetch fails", || raw.fetch_from(0, 5000).err());
     assert_eq!((failure, raw.offset_at(EARLIEST)), (ErrorCode::KafkaStorageError, Ok(0)));
     assert_eq!(logs_below(&bucket(&nodes)), blocks);
+
+    nodes.klog_alone(&format!("dump-segment --repair --in-place {}", url(&nodes))).text();
+    raw.fill(100..150);
+    raw.until_local_start(130);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..150));
+}
+
+#[test]
+fn lost_manifest_is_rebuilt_from_the_segments() {
+    let (mut nodes, _) = with_records(100);
     nodes.kill(1);
-    fs::write(&manifest, newest).unwrap();
-    start(&mut nodes, 1, "");
-    assert_eq!(nodes.klog("consume t -e").text(), lines(0..100));
+    let blocks = logs_below(&bucket(&nodes));
+    let manifest = blocks[0].ancestors().nth(2).unwrap().join("partition.json");
+    let repair = format!("dump-segment --repair --in-place {}", url(&nodes));
+
+    fs::write(&manifest, "damaged").unwrap();
+    fs::rename(blocks[2].parent().unwrap(), nodes.path("aside")).unwrap();
+    let with_hole = nodes.klog_alone(&format!("{repair} --dry-run"));
+    assert!(!with_hole.ok && with_hole.stderr.contains("offsets 0..20"), "{}", with_hole.stderr);
+    assert_eq!(fs::read(&manifest).unwrap(), b"damaged");
+
+    fs::rename(nodes.path("aside"), blocks[2].parent().unwrap()).unwrap();
+    fs::remove_file(&manifest).unwrap();
+    assert!(nodes.klog_alone(&repair).text().contains("with the offsets 0..90"));
+    nodes.klog_alone(&format!("dump-segment --verify --deep {}", url(&nodes))).text();
+    let mut raw = start(&mut nodes, 1, "");
+    raw.fill(100..150);
+    raw.until_local_start(130);
+    assert_eq!(raw.offset_at(FIRST_MS + 45), Ok(45));
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..150));
 }
 
 #[test]
@@ -202,7 +228,7 @@ fn bad_settings_are_refused_with_their_reason() {
         (format!("dump-segment s3://b {local} --set log.dirs=x"), "is none of"),
         ("dump-segment file:///no/such/folder".to_owned(), "does not exist"),
         (format!("dump-segment file://{}", nodes.path("").display()), "has no tiered topics"),
-        ("dump-segment --repair --in-place s3://b".to_owned(), "only on files"),
+        ("dump-segment --repair --to copy s3://b".to_owned(), "only on files"),
     ] {
         let said = refusal(&line);
         assert!(said.contains(reason), "{line}: {said}");

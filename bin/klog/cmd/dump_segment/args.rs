@@ -115,6 +115,8 @@ pub struct Mode {
     pub verify: bool,
 
     /// Save all valid batches of damaged partitions, with --to DIR or --in-place
+    ///
+    /// In a bucket, --in-place rebuilds a lost, damaged or outdated partition.json from the segments.
     #[arg(long, help_heading = "What to do")]
     pub repair: bool,
 }

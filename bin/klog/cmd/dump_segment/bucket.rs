@@ -73,6 +73,7 @@ impl Damage {
             0 => Ok(()),
             _ => Err(anyhow!("found {}", count(problems, "problem"))).hint(
                 "bring the objects back from a copy or an earlier version of the bucket; \
+                 --repair --in-place rebuilds a partition.json; \
                  `klog topics trim` gives their records up",
             ),
         }
@@ -89,8 +90,8 @@ pub fn urls(args: &Args) -> anyhow::Result<Option<Vec<BucketUrl>>> {
     if texts.len() < args.paths.len() {
         return Err(usage("give either buckets or files"));
     }
-    if args.follow || args.mode.repair || args.mode.index {
-        return Err(usage("--follow, --index and --repair work only on files"));
+    if args.follow || args.mode.index || args.repair.to.is_some() {
+        return Err(usage("--follow, --index and --to work only on files"));
     }
     let parse = |text: &&str| BucketUrl::parse(text).map_err(|why| usage(format!("{text} {why}")));
     texts.iter().map(parse).collect::<anyhow::Result<_>>().map(Some)
@@ -100,7 +101,13 @@ pub fn run(args: &Args, log: &LogArgs, urls: &[BucketUrl]) -> anyhow::Result<()>
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let (mut damage, mode) = (Damage::default(), &args.mode);
-    let (partitions, is_one) = runtime.block_on(find(args, urls, &mut damage))?;
+    let (selected, is_one) = runtime.block_on(select(args, urls, &mut damage))?;
+    if mode.repair {
+        damage.warn();
+        runtime.block_on(super::manifests::rebuild(args, &selected))?;
+        return Damage::finish(damage.0.len());
+    }
+    let partitions = runtime.block_on(load(selected, &mut damage))?;
     if mode.verify {
         return runtime.block_on(verify(args, log, &partitions, damage));
     }
@@ -132,11 +139,11 @@ pub fn run(args: &Args, log: &LogArgs, urls: &[BucketUrl]) -> anyhow::Result<()>
 }
 
 /// The selected partitions, and whether all addresses name single ones.
-async fn find(
+async fn select(
     args: &Args,
     urls: &[BucketUrl],
     damage: &mut Damage,
-) -> anyhow::Result<(Vec<Partition>, bool)> {
+) -> anyhow::Result<(Vec<(FoundTopic, i32)>, bool)> {
     let (filters, mut wanted, mut is_one) = (&args.filters, Vec::new(), true);
     for url in urls {
         let catalog = args.bucket.catalog(url).await?;
@@ -157,6 +164,13 @@ async fn find(
         return Err(usage("no partition matches"))
             .hint("without --topic and -p, klog lists the partitions");
     }
+    Ok((wanted, is_one))
+}
+
+async fn load(
+    wanted: Vec<(FoundTopic, i32)>,
+    damage: &mut Damage,
+) -> anyhow::Result<Vec<Partition>> {
     let load = async |(topic, number): (FoundTopic, i32)| {
         let folder = topic.partition(number);
         let manifest = Manifest::of_partition(&folder).await?;
@@ -170,7 +184,7 @@ async fn find(
             Err(error) => damage.add(None, error)?,
         }
     }
-    Ok((found, is_one))
+    Ok(found)
 }
 
 #[derive(Serialize)]

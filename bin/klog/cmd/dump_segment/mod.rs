@@ -8,6 +8,7 @@ mod file_listing;
 mod filter;
 mod follow;
 mod index;
+mod manifests;
 mod overview;
 mod record_printer;
 mod records;
