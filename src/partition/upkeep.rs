@@ -54,6 +54,7 @@ fn close_idle_files(storage: &Storage) {
 }
 
 /// Flushes the partitions that are due.
+#[inline(never)] // tests/ci/cost counts its calls
 fn flush(storage: &Storage) {
     let due = take_due(&storage.partitions.dirty);
     for dir in storage.partitions.dirs() {

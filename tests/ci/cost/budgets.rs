@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use crate::cost::cases::Case;
 use crate::cost::counts::{Counter, Counts};
 
-/// The measured costs of a request, from the debug binary on x86-64.
+/// The measured costs of a request, from the everyday build on x86-64.
 ///
 /// If a cost has fallen for good, lower the budget here. A budget far above the real cost detects
 /// nothing, so the test fails then, too.
@@ -29,33 +29,33 @@ const WAITS_MARGIN: f64 = 1.5;
 
 pub const BUDGETS: &[Budget] = &[
     // Reads the request, writes to the file, and sends the response.
-    budget(Case::ProduceSmall, 86_500.0, 3.0, 1.9, 15.0),
+    budget(Case::ProduceSmall, 19_500.0, 3.0, 1.9, 15.0),
     // The whole frame is read at once.
-    budget(Case::ProduceFull, 136_500.0, 3.0, 1.9, 15.0),
+    budget(Case::ProduceFull, 33_000.0, 3.0, 1.9, 15.0),
     // Several requests share a read.
-    budget(Case::ProducePipelined, 76_500.0, 2.1, 1.0, 13.1),
+    budget(Case::ProducePipelined, 16_500.0, 2.1, 1.0, 13.1),
     // The frame is read at once, because the previous one was as long. On a busy machine it may
     // arrive in two parts.
-    budget(Case::ProduceOneRecord, 111_000.0, 3.6, 1.5, 15.1),
+    budget(Case::ProduceOneRecord, 42_000.0, 3.6, 1.5, 15.1),
     // Each record is validated. On a slow machine the connection lets others go first after that, which
     // allocates once and reads once more. These requests take longest, so most background work falls on them.
-    budget(Case::ProduceManyRecords, 3_066_000.0, 4.0, 1.5, 17.0),
+    budget(Case::ProduceManyRecords, 345_000.0, 4.0, 1.5, 17.0),
     // Reads the request, the batch header and the batch, and sends them in one write.
-    budget(Case::FetchSmall, 107_000.0, 4.0, 1.9, 21.0),
+    budget(Case::FetchSmall, 27_000.0, 4.0, 1.9, 21.0),
     // Reads the request and the batch header. Separate writes for the bytes before the records,
     // the records, and the bytes after them. The queue of responses allocates an entry, so that
     // idle connections need no memory for it.
-    budget(Case::FetchOneRecord, 121_000.0, 5.0, 1.9, 21.0),
-    budget(Case::FetchManyRecords, 121_000.0, 5.0, 1.9, 21.0),
+    budget(Case::FetchOneRecord, 30_000.0, 5.0, 1.9, 21.0),
+    budget(Case::FetchManyRecords, 30_000.0, 5.0, 1.9, 21.0),
     // Also reads the header at the end of the range, and checks that the range is in the page
     // cache.
-    budget(Case::FetchLong, 139_000.0, 7.0, 1.9, 23.0),
+    budget(Case::FetchLong, 36_000.0, 7.0, 1.9, 23.0),
     // The request is parked, and the task that sends responses waits for it. Its deadline also
     // wakes the waiter of a later one.
-    budget(Case::FetchWaiting, 121_500.0, 2.8, 3.6, 26.0),
+    budget(Case::FetchWaiting, 30_000.0, 2.8, 3.6, 26.0),
     // The decision itself allocates nothing.
-    budget(Case::ProduceWithAcls, 124_000.0, 3.0, 1.9, 15.0),
-    budget(Case::FetchWithAcls, 146_000.0, 4.0, 1.9, 22.0),
+    budget(Case::ProduceWithAcls, 29_000.0, 3.0, 1.9, 15.0),
+    budget(Case::FetchWithAcls, 37_500.0, 4.0, 1.9, 22.0),
 ];
 
 const fn budget(

@@ -102,7 +102,7 @@ fn number(text: Option<&str>) -> f64 {
 /// `rustix::fs::sendfile` becomes `sendfile`, and `__read@@GLIBC_2.2.5` becomes `read`. Locks wait
 /// with libc's `syscall`.
 fn short(function: &str) -> &str {
-    let name = function.split('@').next().unwrap_or(function);
+    let name = function.split('@').next().unwrap_or(function).trim_end_matches("::{{closure}}");
     match name.rsplit("::").next().unwrap_or(name).trim_start_matches('_') {
         "syscall" => "futex",
         name => name,
@@ -132,7 +132,7 @@ calls=3 0
 cfn=(4) clock_gettime@@GLIBC_2.17
 calls=2 0
 0 6 2 1
-cfn=(7) klog::partition::upkeep::flush
+cfn=(7) klog_partition::upkeep::flush
 calls=4 0
 0 6 2 1
 
