@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use clap::{Arg, Command, CommandFactory as _, Parser};
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, complete};
+use klog_base::Order as _;
 use klog_client::{Admin, ClientError};
 use klog_config::TOPIC_KEYS;
 
@@ -169,7 +170,7 @@ fn names<F: Future<Output = Result<Vec<String>, ClientError>>>(
     // A search for an address may still run, and dropping the runtime would wait for it.
     runtime.shutdown_background();
     let mut names = answer.ok().flatten().unwrap_or_default();
-    names.sort();
+    names.order();
     matching(typed, names.into_iter().map(CompletionCandidate::new).collect())
 }
 

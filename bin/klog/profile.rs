@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::exit::{Hint as _, usage};
+use klog_base::Order as _;
 
 /// The folder of the profiles, below `XDG_CONFIG_HOME`, or else `~/.config`.
 pub fn folder() -> Option<PathBuf> {
@@ -43,6 +44,6 @@ pub fn names(folder: &Path) -> Vec<String> {
         name.strip_suffix(".properties").map(str::to_owned)
     };
     let mut names: Vec<String> = files.filter_map(name).collect();
-    names.sort();
+    names.order();
     names
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::{Acl, AclHost};
-use klog_base::{TopicName, count};
+use klog_base::{Order as _, TopicName, count};
 use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
@@ -63,7 +63,7 @@ impl Plan {
                 plan.quotas(entity, wanted, found.get(entity).unwrap_or(&no_found));
             }
         }
-        plan.steps.sort_by_key(|step| step.action.rank());
+        plan.steps.order_by_key(|step| step.action.rank());
         plan
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use klog_base::{LeaderEpoch, TopicId, millis};
+use klog_base::{LeaderEpoch, Order as _, TopicId, millis};
 use klog_config::{BrokerConfig, Topology};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{Command, ConfigResource, Image};
@@ -218,7 +218,7 @@ impl Catalog {
                     metadata: committed.metadata.to_string(),
                     committed_at: committed.committed_at,
                 }));
-            offsets.sort_unstable();
+            offsets.order();
             let state = (epoch, self.hasher.hash_one(&offsets));
             if self.offsets.get(&partition) == Some(&state) {
                 continue;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use klog_base::{ErrorCode, TopicId, TopicName, host_port};
+use klog_base::{ErrorCode, Order as _, TopicId, TopicName, host_port};
 use klog_wire::metadata::{MetadataResponse, MetadataResponseTopic};
 
 /// Brokers, topics and partition leaders, as of the last metadata response.
@@ -107,7 +107,7 @@ fn merged(known: Option<&Topic>, topic: &MetadataResponseTopic) -> Topic {
     let error = ErrorCode::from_wire(topic.error_code);
     let mut partitions: Vec<(i32, Partition)> =
         topic.partitions.iter().map(|p| (p.partition_index, partition(p))).collect();
-    partitions.sort_by_key(|(index, _)| *index);
+    partitions.order_by_key(|(index, _)| *index);
     let gapless = partitions.iter().enumerate().all(|(at, (index, _))| *index == at as i32);
     let mut partitions: Vec<Partition> =
         if gapless { partitions.into_iter().map(|(_, p)| p).collect() } else { Vec::new() };

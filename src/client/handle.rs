@@ -17,7 +17,7 @@ use super::endpoint::Endpoint;
 use super::error::{ClientError, ConnectionError, Error};
 use super::metadata;
 use super::random::{backoff, random_u32};
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_net::RequestConnection;
 use klog_wire::Request;
 
@@ -474,7 +474,7 @@ impl ClientShared {
     /// may lead to a completely new set of brokers (KIP-899).
     pub(super) async fn any_broker(&self) -> Result<Arc<RequestConnection>, ClientError> {
         let mut ids: Vec<i32> = self.cluster.borrow().brokers.keys().copied().collect();
-        ids.sort_unstable();
+        ids.order();
         if !ids.is_empty() {
             let first = random_u32() as usize % ids.len();
             ids.rotate_left(first);

@@ -38,6 +38,7 @@ use self::fetchers::Fetchers;
 use self::forwarding::{ControllerVersions, refresh_versions};
 use self::heartbeats::{Heartbeats, TargetState};
 use self::quotas::ReplicationQuotas;
+use futures_util::future::BoxFuture;
 use klog_base::millis;
 use klog_config::Topology;
 use klog_net::{ConnectionSettings, ListenerName};
@@ -218,10 +219,10 @@ impl Cluster {
 
     /// Lets elected replicas lead once they have compared their logs with the others.
     /// `apply` applies the metadata again.
-    pub fn compare<F: Future<Output = ()> + Send + 'static>(
+    pub fn compare(
         &self,
         partitions: Vec<Arc<Partition>>,
-        apply: impl Fn() -> F + Send + Sync + 'static,
+        apply: Box<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>,
     ) {
         if !partitions.is_empty() {
             self.context.tasks.spawn(comparisons::run(self.context.clone(), partitions, apply));

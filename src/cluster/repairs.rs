@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use super::fetcher::fetch_version;
 use super::fetchers::Fetchers;
 use super::{ClusterContext, PeerError};
-use klog_base::{ErrorCode, Offset, with_causes};
+use klog_base::{ErrorCode, Offset, Order as _, with_causes};
 use klog_log::{CopyError, Replacement, SegmentCopy, StorageError};
 use klog_meta::Topic;
 use klog_partition::{DamagedSegment, Partition};
@@ -148,7 +148,7 @@ fn other_replicas(context: &ClusterContext, partition: &Partition) -> Vec<i32> {
         let record = &topic.partitions[at];
         let mut others = record.replicas.clone();
         others.retain(|id| *id != context.config.node_id);
-        others.sort_by_key(|id| (*id != record.leader, !record.isr.contains(id)));
+        others.order_by_key(|id| (*id != record.leader, !record.isr.contains(id)));
         others
     };
     with_record(context, partition, others).unwrap_or_default()

@@ -3,6 +3,7 @@
 use super::listener::Listener;
 use super::security_protocol::SecurityProtocol;
 use super::value::{InvalidValue, list, number, word};
+use klog_base::Order as _;
 
 pub(super) const INT: i64 = i32::MAX as i64;
 pub(super) const LEAST_INT: i64 = i32::MIN as i64;
@@ -81,7 +82,7 @@ pub(super) fn text(value: &str) -> Option<String> {
 pub(super) fn roles(value: &str) -> Result<Vec<&'static str>, InvalidValue> {
     let mut roles: Vec<&str> =
         list(value).iter().map(|role| word(role, ROLES)).collect::<Result<_, _>>()?;
-    roles.sort_unstable();
+    roles.order();
     roles.dedup();
     Ok(if roles.is_empty() { vec!["broker", "controller"] } else { roles })
 }

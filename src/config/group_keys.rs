@@ -9,6 +9,7 @@ use super::key::Kind;
 use super::share_group::ShareReset;
 use super::spec::{KeySpec, Valid, key};
 use super::value::{InvalidValue, list};
+use klog_base::Order as _;
 
 const WARM_UP: &str =
     "For the warm-up tasks of Streams groups, which klog does not assign. Stored without effect.";
@@ -211,7 +212,7 @@ fn dead_letter_topic(value: &str) -> Result<(), InvalidValue> {
 fn distinct(value: &str) -> Result<(), InvalidValue> {
     let mut items = list(value);
     let all = items.len();
-    items.sort_unstable();
+    items.order();
     items.dedup();
     if items.len() == all { Ok(()) } else { Err("must not name a tag twice".into()) }
 }

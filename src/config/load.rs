@@ -15,6 +15,7 @@ use super::unused_keys::{Accepted, UnusedKeys};
 use super::value::InvalidValue;
 use super::{Source, cluster};
 use crate::Topology;
+use klog_base::Order as _;
 
 /// A file with more problems or unknown keys is probably not a broker's configuration.
 const MAX_PROBLEMS: usize = 100;
@@ -69,7 +70,7 @@ impl BrokerConfig {
                 None => others.push((*at, *entry)),
             }
         }
-        others.sort_by_key(|(at, _)| *at);
+        others.order_by_key(|(at, _)| *at);
         let has_role = !errors.iter().any(|(_, error)| cluster::ROLE_KEYS.contains(&&*error.key));
         if has_role && let Err((key, message)) = config.find_cluster() {
             let at = entries.iter().find(|(_, entry)| entry.key == key).map_or(0, |(at, _)| *at);
@@ -111,13 +112,13 @@ impl BrokerConfig {
         if config.source("queued.max.request.bytes") == Source::Default {
             config.queued_request_bytes = config.queued_request_bytes.max(largest);
         }
-        without_effect.sort_by_key(|(at, _)| *at);
+        without_effect.order_by_key(|(at, _)| *at);
         let mut without_effect: Vec<String> =
             without_effect.into_iter().map(|(_, key)| key).collect();
         if drops_listeners {
             without_effect.push("controller.listener.names".into());
         }
-        errors.sort_by_key(|(at, _)| *at);
+        errors.order_by_key(|(at, _)| *at);
         let mut errors: Vec<ConfigError> = errors.into_iter().map(|(_, error)| error).collect();
         config.check(&entries.iter().map(|(_, entry)| *entry).collect::<Vec<_>>(), &mut errors);
         let mut warnings = config.security.warnings();
@@ -225,7 +226,7 @@ impl BrokerConfig {
         let of_topics =
             TOPIC_KEYS.iter().filter_map(|key| Some(Key { name: broker_key(key.name)?, ..*key }));
         let mut keys: Vec<Key> = BrokerConfig::own_keys().copied().chain(of_topics).collect();
-        keys.sort_unstable_by_key(|key| key.name);
+        keys.order_by_key(|key| key.name);
         keys
     }
 
@@ -245,7 +246,7 @@ fn by_precedence(entries: &[Entry]) -> Vec<(usize, &Entry)> {
         }
     }
     let mut entries: Vec<(usize, &Entry)> = last.into_values().collect();
-    entries.sort_by_key(|(at, entry)| {
+    entries.order_by_key(|(at, entry)| {
         (is_typed(entry), std::cmp::Reverse(coarseness(&entry.key)), *at)
     });
     entries

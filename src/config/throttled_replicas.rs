@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use super::value::{InvalidValue, list};
+use klog_base::Order as _;
 
 /// The value of `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas`.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -36,7 +37,7 @@ impl ThrottledReplicas {
         };
         let listed: Option<Vec<(i32, i32)>> = items.iter().map(pair).collect();
         let mut listed = listed.ok_or("must be `*` or a list of PARTITION:BROKER")?;
-        listed.sort_unstable();
+        listed.order();
         Ok(ThrottledReplicas::Listed(listed))
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use klog_base::quoted;
+use klog_base::{Order as _, quoted};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum FindingKind {
@@ -193,7 +193,7 @@ impl Findings {
                 last.detail.push_str(&format!("; and {count} more like it in this file"));
             }
         }
-        self.found.sort_by(|a, b| {
+        self.found.order_by(|a, b| {
             (&a.file, a.position, a.kind, a.offset).cmp(&(&b.file, b.position, b.kind, b.offset))
         });
         self.found

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use super::file_kind::FileKind;
-use klog_base::{TopicId, TopicPartition};
+use klog_base::{Order as _, TopicId, TopicPartition};
 use klog_log::{StorageError, partition_of, topic_id_in};
 use klog_os::Disk;
 
@@ -93,7 +93,7 @@ pub fn partition_dirs(disk: &dyn Disk, data: &Path) -> Result<Vec<PartitionDir>,
         .filter(|it| it.suffix != Some("delete") || !it.files(disk).is_ok_and(|all| all.is_empty()))
         .filter(|folder| folder.partition.is_some())
         .collect();
-    found.sort_by(|a, b| (&a.partition, &a.path).cmp(&(&b.partition, &b.path)));
+    found.order_by(|a, b| (&a.partition, &a.path).cmp(&(&b.partition, &b.path)));
     Ok(found)
 }
 

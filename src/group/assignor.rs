@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use klog_assignment::uniform::{self, Subscriber};
-use klog_base::TopicId;
+use klog_base::{Order as _, TopicId};
 
 pub type PartitionsById = BTreeMap<TopicId, BTreeSet<i32>>;
 
@@ -75,7 +75,7 @@ fn range(
     counts: &BTreeMap<TopicId, i32>,
 ) -> BTreeMap<ByteString, PartitionsById> {
     let mut order: Vec<(&ByteString, &AssignorMember)> = members.iter().collect();
-    order.sort_by_key(|(id, member)| {
+    order.order_by_key(|(id, member)| {
         (member.instance_id.is_none(), member.instance_id.clone(), (*id).clone())
     });
     let mut assignments: BTreeMap<ByteString, PartitionsById> =

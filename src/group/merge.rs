@@ -13,7 +13,7 @@ use super::consumer::ConsumerGroupRecord;
 use super::offsets::CommittedOffset;
 use super::records::CoordinatorRecord;
 use super::streams::StreamsGroupRecord;
-use klog_base::TopicPartition;
+use klog_base::{Order as _, TopicPartition};
 
 /// A record of a group, with its position and time.
 #[derive(Clone, Debug)]
@@ -148,7 +148,7 @@ pub fn merge(
             missing.push((CoordinatorRecord::Group(id.clone(), None), at_ms));
         }
         let mut members: Vec<&(i64, CoordinatorRecord)> = copy.members.values().collect();
-        members.sort_by_key(|(offset, _)| *offset);
+        members.order_by_key(|(offset, _)| *offset);
         missing.extend(members.into_iter().map(|(_, record)| (record.clone(), at_ms)));
     }
     let deleted_at = others.iter().filter_map(|copy| copy.deleted_at).max();

@@ -7,7 +7,7 @@ use super::check::{Interrupt, Read};
 use super::error::ReadError;
 use super::index::AbortedTxn;
 use super::{Log, LogSlice};
-use klog_base::Offset;
+use klog_base::{Offset, Order as _};
 use klog_os::FileSlice;
 use klog_record::{BatchHeader, HEADER_LEN};
 
@@ -59,7 +59,7 @@ impl Log {
                 break;
             }
         }
-        found.sort_unstable();
+        found.order();
         Ok(found)
     }
 

@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 
 use super::error::StorageError;
 use super::file_tail::FileWithTail;
+use klog_base::Order as _;
 use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Open segment files. The least recently used is evicted first; a reader that still holds one
@@ -114,7 +115,7 @@ impl State {
     /// Evicts an eighth of the files at once, because finding the oldest ones takes a sort.
     fn evict(&mut self) {
         let mut used: Vec<u64> = self.open.values().map(|(_, used)| *used).collect();
-        used.sort_unstable();
+        used.order();
         let oldest = used[used.len() / 8];
         self.open.retain(|_, (_, used)| *used > oldest);
     }

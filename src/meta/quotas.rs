@@ -8,8 +8,8 @@ use bytestring::ByteString;
 use super::command::{Refused, refuse};
 use super::records::security::{ClientQuotaRecord, EntityData};
 use super::{Image, MetadataRecord};
-use klog_base::ErrorCode;
 use klog_base::shortened;
+use klog_base::{ErrorCode, Order as _};
 use klog_quota::{QuotaEntity, QuotaKey, QuotaLimits};
 use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, OpData, response,
@@ -72,7 +72,7 @@ pub(super) fn alter(
         };
         let message = changed.as_ref().err().cloned();
         let mut entity = entry.entity.clone();
-        entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type));
+        entity.order_by(|a, b| a.entity_type.cmp(&b.entity_type));
         entries.push(response::EntryData {
             error_code: message
                 .as_ref()

@@ -8,7 +8,7 @@ use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::registrations::{default_dir, may_lead};
 use super::topics::check_replicas;
 use super::transition::{Election, Rules, Transition};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_wire::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
     ReassignablePartitionResponse, ReassignableTopicResponse,
@@ -135,7 +135,7 @@ fn begin<'a>(
     check_replicas(image, target, target.len())?;
     let difference = |from: &[i32], without: &[i32]| {
         let mut ids: Vec<i32> = from.iter().filter(|id| !without.contains(id)).copied().collect();
-        ids.sort_unstable();
+        ids.order();
         ids
     };
     let mut next = Transition::of(partition);

@@ -10,7 +10,7 @@ use super::records::security::{
     AccessControlEntryRecord, ClientQuotaRecord, DelegationTokenRecord, EntityData,
     UserScramCredentialRecord,
 };
-use klog_base::TopicId;
+use klog_base::{Order as _, TopicId};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum StoredKey {
@@ -160,6 +160,6 @@ impl StoredRecords {
 fn quota_key(entity: &[EntityData], key: &ByteString) -> StoredKey {
     let part = |part: &EntityData| (part.entity_type.clone(), part.entity_name.clone());
     let mut entity: Vec<_> = entity.iter().map(part).collect();
-    entity.sort();
+    entity.order();
     StoredKey::Quota(entity, key.clone())
 }

@@ -11,7 +11,7 @@ use super::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
 use super::registrations::is_active;
 use super::tiering;
 use super::trash::{self, TrashTime};
-use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicId, TopicName};
 use klog_config::{REMOTE_STORAGE_ENABLE, RESTORE_FROM};
 
 /// The most partitions that one request may create, as in Kafka. More are a mistake or an attack.
@@ -178,7 +178,7 @@ fn check_assignments(
     assignments: &[(i32, Vec<i32>)],
 ) -> Result<Vec<Vec<i32>>, Refused> {
     let mut sorted = assignments.to_vec();
-    sorted.sort();
+    sorted.order();
     let width = sorted[0].1.len();
     for (at, (partition, replicas)) in sorted.iter().enumerate() {
         if usize::try_from(*partition) != Ok(at) {

@@ -8,7 +8,7 @@ use super::image::{ConfigResource, Image, Topic};
 use super::min_isr::{MIN_ISR, tracks_elr};
 use super::reassignment;
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
-use klog_base::TopicId;
+use klog_base::{Order as _, TopicId};
 
 /// There is no leader.
 pub(super) const NO_LEADER: i32 = -1;
@@ -176,7 +176,7 @@ impl Transition<'_> {
             !self.isr.contains(id) && self.lost != Some(*id) && self.replicas.contains(id)
         };
         let mut eligible: Vec<i32> = candidates.filter(is_eligible).collect();
-        eligible.sort_unstable();
+        eligible.order();
         eligible.dedup();
         eligible
     }

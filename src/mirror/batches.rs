@@ -6,6 +6,7 @@
 use std::collections::HashSet;
 
 use bytes::Bytes;
+use klog_base::Order as _;
 use klog_record::layout::{ATTRIBUTES_AT, CRC_AT};
 use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchError, BatchHeader, BatchOptions, BatchProducer,
@@ -45,7 +46,7 @@ pub fn committed(
     position: i64,
     mut aborted: Vec<(i64, i64)>,
 ) -> Result<(Vec<Batch>, i64), BatchFault> {
-    aborted.sort_unstable_by(|a, b| b.cmp(a));
+    aborted.order_by(|a, b| b.cmp(a));
     let mut aborting = HashSet::new();
     let (mut kept, mut next) = (Vec::new(), position);
     for batch in split_any(bytes) {

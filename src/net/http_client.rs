@@ -7,6 +7,7 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use hyper::body::{Body as _, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
@@ -70,15 +71,17 @@ impl HttpRequest {
     ///
     /// # Errors
     /// Any [`HttpError`].
-    pub async fn send_within(
+    pub fn send_within<'a>(
         self,
-        url: &HttpUrl,
-        tls: &Tls,
+        url: &'a HttpUrl,
+        tls: &'a Tls,
         time: Duration,
         max_bytes: usize,
-    ) -> Result<HttpAnswer, HttpError> {
-        let answer = tokio::time::timeout(time, exchange(url, tls, self, max_bytes));
-        answer.await.unwrap_or(Err(HttpError::TimedOut { after: time }))
+    ) -> BoxFuture<'a, Result<HttpAnswer, HttpError>> {
+        Box::pin(async move {
+            let answer = tokio::time::timeout(time, exchange(url, tls, self, max_bytes));
+            answer.await.unwrap_or(Err(HttpError::TimedOut { after: time }))
+        })
     }
 }
 

@@ -13,6 +13,7 @@ use super::connection_limits::ConnectionLimits;
 use super::log_rate_limiter::LogRateLimiter;
 use super::tls::ListenerTls;
 use super::{Connection, Encryption};
+use klog_base::Order as _;
 
 /// Attempts to find a port that is free on all addresses of a host.
 const FREE_PORT_TRIES: usize = 20;
@@ -156,7 +157,7 @@ fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
 /// address is the one that klog reports.
 fn in_order(found: impl Iterator<Item = SocketAddr>) -> Vec<SocketAddr> {
     let mut found: Vec<SocketAddr> = found.collect();
-    found.sort_by_key(SocketAddr::is_ipv6);
+    found.order_by_key(SocketAddr::is_ipv6);
     let mut seen = Vec::with_capacity(found.len());
     found.retain(|address| {
         let is_new = !seen.contains(address);

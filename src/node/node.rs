@@ -149,10 +149,13 @@ impl Node {
             }
             cluster.follow(those(Transition::Follows));
             let node = self.clone();
-            cluster.compare(those(Transition::Compares).cloned().collect(), move || {
-                let node = node.clone();
-                async move { node.apply_metadata().await }
-            });
+            cluster.compare(
+                those(Transition::Compares).cloned().collect(),
+                Box::new(move || {
+                    let node = node.clone();
+                    Box::pin(async move { node.apply_metadata().await })
+                }),
+            );
         }
         if let Some(tiering) = &self.tiering {
             tiering.follow_metadata(&self.image(), &self.effective_config());

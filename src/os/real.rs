@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use super::disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 use super::lock::{self, FolderLock, LockError};
 use super::{Clock, Entropy};
-use klog_base::Millis;
+use klog_base::{Millis, Order as _};
 
 #[derive(Clone, Copy, Debug)]
 pub struct RealDisk;
@@ -57,7 +57,7 @@ impl Disk for RealDisk {
                 entries.push(Entry { name, is_dir: entry.file_type()?.is_dir() });
             }
         }
-        entries.sort();
+        entries.order();
         Ok(entries)
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog_base::TopicName;
+use klog_base::{Order as _, TopicName};
 use klog_client::ReplicaMove;
 use klog_survey::lookup::Partition;
 
@@ -135,7 +135,7 @@ impl MovePlan {
             own.iter().map(|(_, placed)| placed.replicas.clone()).collect();
         for Replicas { brokers, .. } in &mut wanted {
             if brokers.len() > replicas {
-                brokers.sort_by_key(is_stopped);
+                brokers.order_by_key(is_stopped);
             }
             // A replica on a broker that does not exist is moved to the best one.
             *brokers = brokers.iter().copied().chain((1..).map(|id| -id)).take(replicas).collect();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 
 use super::start_error::StartError;
-use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset, Order as _};
 use klog_log::StorageError;
 use klog_log::file_names::METADATA_SNAPSHOT_SUFFIX;
 use klog_meta::{MetadataRecord, RecordError, remove_newer_fields};
@@ -68,7 +68,7 @@ pub fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<SnapshotId>, StorageEr
     let entries = disk.list(folder).map_err(StorageError::at("list", folder))?;
     let mut ids: Vec<SnapshotId> =
         entries.iter().filter_map(|entry| SnapshotId::parse(&entry.name)).collect();
-    ids.sort_unstable();
+    ids.order();
     Ok(ids)
 }
 

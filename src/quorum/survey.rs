@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 
-use klog_base::{ErrorCode, with_causes};
+use klog_base::{ErrorCode, Order as _, with_causes};
 use klog_net::{ConnectionError, ConnectionSettings, RequestConnection};
 use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 
@@ -60,7 +60,7 @@ pub async fn survey(addresses: &[String], settings: &ConnectionSettings) -> Vec<
         });
     }
     let mut answers = asked.join_all().await;
-    answers.sort_unstable_by_key(|(at, ..)| *at);
+    answers.order_by_key(|(at, ..)| *at);
     answers.into_iter().map(|(_, address, heard)| (address, heard)).collect()
 }
 

@@ -5,7 +5,7 @@ use super::Caller;
 use super::messages::{Fetch, NodeId};
 use super::voter_changes::VoterChange;
 use super::voters::{ReplicaKey, VoterSet, key};
-use klog_base::Offset;
+use klog_base::{Offset, Order as _};
 
 /// An observer is forgotten after this time without a fetch.
 const OBSERVER_SESSION_MS: i64 = 300_000;
@@ -132,7 +132,7 @@ impl Leader {
                 false => self.of_voter(&key(voter)).and_then(|replica| replica.end),
             })
             .collect();
-        ends.sort_unstable_by(|a, b| b.cmp(a));
+        ends.order_by(|a, b| b.cmp(a));
         ends.get(voters.len() / 2).copied().flatten().filter(|end| *end > self.epoch_start)
     }
 
@@ -146,7 +146,7 @@ impl Leader {
                 false => heard.push(self.of_voter(&key(voter)).and_then(|it| it.last_fetch_ms)),
             }
         }
-        heard.sort_unstable_by(|a, b| b.cmp(a));
+        heard.order_by(|a, b| b.cmp(a));
         let last = heard.get(needed.checked_sub(1)?).copied().flatten();
         Some(last.unwrap_or(i64::MIN).max(self.elected_ms))
     }
@@ -172,7 +172,7 @@ impl Leader {
         let mut others: Vec<ReplicaKey> =
             voters.iter().map(key).filter(|voter| voter.id != own).collect();
         let end = |voter: &ReplicaKey| self.of_voter(voter).and_then(|replica| replica.end);
-        others.sort_by_key(|voter| std::cmp::Reverse(end(voter)));
+        others.order_by_key(|voter| std::cmp::Reverse(end(voter)));
         others
     }
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
+use klog_base::Order as _;
 use klog_schema::framing::Guid;
 use klog_schema::{Format, Schema};
 
@@ -60,7 +61,7 @@ impl Definition {
     /// Covers the text and the references of `parsed`, which is this definition.
     pub(super) fn fingerprint(&self, parsed: &Schema, normalize: bool) -> Fingerprint {
         let mut references = Vec::from_iter(&self.references);
-        references.sort();
+        references.order();
         references.dedup();
         // The keys of a JSON object have no order.
         let text = parsed.canonical(normalize || self.schema_type == Format::Json);

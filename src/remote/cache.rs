@@ -13,6 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::{Pending, RemoteError};
+use klog_base::Order as _;
 
 /// An object stays for this time after its last use.
 const IN_USE: Duration = Duration::from_secs(2);
@@ -78,7 +79,7 @@ impl<V> Slots<V> {
         if self.bytes.saturating_add(bytes) > limit {
             let spare = self.by_key.iter().filter(|(_, slot)| !slot.is_needed(now));
             let mut spare: Vec<_> = spare.map(|(key, slot)| (slot.used_at, key.clone())).collect();
-            spare.sort_unstable();
+            spare.order();
             // Some more, so that the next loads need no search.
             let target = limit - limit / 8;
             for (_, key) in spare {

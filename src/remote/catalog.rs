@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Condition, Listing, RemoteError, RemoteFolder};
-use klog_base::{TopicId, TopicName};
+use klog_base::{Order as _, TopicId, TopicName};
 use klog_config::BucketUrl;
 use klog_meta::MAX_NEW_PARTITIONS;
 
@@ -164,7 +164,7 @@ impl Catalog {
                 catalog.add_cluster(&cluster, &cluster.list().await?).await?;
             }
         }
-        catalog.topics.sort_by(|a, b| a.document.name.cmp(&b.document.name));
+        catalog.topics.order_by(|a, b| a.document.name.cmp(&b.document.name));
         Ok(catalog)
     }
 

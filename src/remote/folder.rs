@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::RemoteError;
 use super::store::{self, Condition, Listing, Pending, Store, Version};
+use klog_base::Order as _;
 use klog_config::{BucketUrl, RemoteConfig};
 
 const FORMAT: u32 = 1;
@@ -111,8 +112,8 @@ impl RemoteFolder {
     /// The names in the folder, sorted.
     pub async fn list(&self) -> Result<Listing, RemoteError> {
         let mut listing = self.store.list(self.url.clone()).await?;
-        listing.objects.sort_unstable();
-        listing.folders.sort_unstable();
+        listing.objects.order();
+        listing.folders.order();
         Ok(listing)
     }
 

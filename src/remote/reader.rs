@@ -13,7 +13,7 @@ use super::segment::batches;
 use super::{
     BLOCK_BYTES, BlockInfo, Entry, Manifest, Pending, RemoteError, RemoteFolder, SegmentIndex,
 };
-use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset, Order as _};
 use klog_log::{AbortedTxn, TimedOffset};
 use klog_record::layout::LEADER_EPOCH_AT;
 use klog_record::{Batch, MAX_DECOMPRESSED_BYTES, records};
@@ -152,7 +152,7 @@ impl Reader {
             Vec::from_iter(overlapping.map(|&(producer_id, first_offset, last_offset)| {
                 AbortedTxn { first_offset, last_offset, producer_id }
             }));
-        aborted.sort_unstable();
+        aborted.order();
         aborted.dedup_by_key(|it| (it.first_offset, it.producer_id));
         Ok(RemoteBatches { records: block.slice(taken), aborted })
     }

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use super::manifest::{MANIFEST, is_own_name};
 use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder};
-use klog_base::Millis;
+use klog_base::{Millis, Order as _};
 
 /// A new manifest that is not written yet.
 #[derive(Debug)]
@@ -69,7 +69,7 @@ impl Rebuild {
             return unreadable.into_iter().next().map_or(Ok(None), Err);
         }
         let mut segments = Vec::from_iter(segments.into_values());
-        segments.sort_by_key(|it| it.base);
+        segments.order_by_key(|it| it.base);
         // An upload that was repeated.
         segments.dedup_by(|a, b| {
             a.last_crc.is_some() && (a.base, a.end, a.last_crc) == (b.base, b.end, b.last_crc)

@@ -9,6 +9,7 @@ use serde_json::value::RawValue;
 
 use super::limits::MAX_DEPTH;
 use super::{Format, InvalidSchema, Mismatch};
+use klog_base::Order as _;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Json<'a> {
@@ -70,7 +71,7 @@ impl<'a> Json<'a> {
             }
             Json::Object(members) => {
                 let mut sorted = Vec::from_iter(members);
-                sorted.sort_by_key(|(key, _)| key);
+                sorted.order_by_key(|(key, _)| key);
                 out.push(b'{');
                 for (key, value) in sorted {
                     put_string(out, key);

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use klog_base::TopicName;
+use klog_base::{Order as _, TopicName};
 use klog_client::{Admin, ClientError, GroupListing, GroupType, OffsetRange};
 
 use super::lookup::{self, Partition};
@@ -218,7 +218,7 @@ pub async fn groups(admin: &Admin, survey: &Survey) -> (Vec<Group>, Vec<i32>) {
             Err(_) => failed.push(id),
         }
     }
-    listed.sort_by(|a, b| a.0.group.cmp(&b.0.group));
+    listed.order_by(|a, b| a.0.group.cmp(&b.0.group));
     // While a group moves, two brokers may list it.
     listed.dedup_by(|a, b| a.0.group == b.0.group);
     let groups = listed.into_iter().map(|(listing, committed)| async move {
@@ -234,7 +234,7 @@ pub async fn groups(admin: &Admin, survey: &Survey) -> (Vec<Group>, Vec<i32>) {
 fn sampled(committed: Vec<(TopicName, Vec<(i32, i64)>)>) -> Progress {
     let position = |(partition, committed)| Position { partition, committed, unfinished: None };
     let topics = committed.into_iter().map(|(topic, mut offsets)| {
-        offsets.sort_unstable();
+        offsets.order();
         (topic, offsets.into_iter().map(position).collect())
     });
     Progress { topics: topics.collect() }

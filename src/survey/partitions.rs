@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use klog_base::Order as _;
 use klog_client::{PartitionDescription, Reassignment, TopicDescription};
 use serde::Serialize;
 
@@ -67,7 +68,7 @@ pub fn lacking(
             });
         }
     }
-    rows.sort_by_key(|row| row.state != Lack::Offline);
+    rows.order_by_key(|row| row.state != Lack::Offline);
     rows
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klog_base::Order as _;
 use klog_client::{Admin, Client, ClientConfig, ClientError, ClusterDescription, ConnectionError};
 
 pub use super::certificates::Certificate;
@@ -38,7 +39,7 @@ pub async fn probe(config: &ClientConfig, addresses: &[String]) -> Vec<Probe> {
         async move { (at, probing.await) }
     });
     let mut probes = at_once(probes).await;
-    probes.sort_by_key(|(at, _)| *at);
+    probes.order_by_key(|(at, _)| *at);
     probes.into_iter().map(|(_, probe)| probe).collect()
 }
 

@@ -8,7 +8,7 @@
 use bytestring::ByteString;
 
 use crate::APIS;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_meta::BROKER_FEATURES;
 use klog_node::Call;
 use klog_node::Node;
@@ -110,7 +110,7 @@ fn with_forwarded(mut served: Vec<ApiVersion>, forwarded: &[(i16, (i16, i16))]) 
         served.retain(|api| !is_forwarded(api.api_key));
         let forwarded = forwarded.iter().filter(|(key, _)| is_forwarded(*key));
         served.extend(forwarded.map(|(key, (min, max))| range(*key, *min, *max)));
-        served.sort_unstable_by_key(|api| api.api_key);
+        served.order_by_key(|api| api.api_key);
     }
     served
 }

@@ -4,7 +4,7 @@
 use bytestring::ByteString;
 
 use super::common::api_error::{ApiError, error_fields};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_meta::Image;
 use klog_node::Call;
 use klog_quota::EntityType;
@@ -90,7 +90,7 @@ fn find(image: &Image, filter: &[(EntityType, Match)], strict: bool) -> Vec<Entr
             ..Default::default()
         };
         let mut entity: Vec<EntityData> = record.entity.iter().map(part).collect();
-        entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type));
+        entity.order_by(|a, b| a.entity_type.cmp(&b.entity_type));
         let value =
             ValueData { key: record.key.clone(), value: record.value, ..Default::default() };
         match entries.last_mut().filter(|last| last.entity == entity) {
@@ -99,6 +99,6 @@ fn find(image: &Image, filter: &[(EntityType, Match)], strict: bool) -> Vec<Entr
         }
     }
     let rank = |value: &ValueData| KEY_ORDER.iter().position(|key| **key == *value.key);
-    entries.iter_mut().for_each(|entry| entry.values.sort_by_key(rank));
+    entries.iter_mut().for_each(|entry| entry.values.order_by_key(rank));
     entries
 }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_log::{Log, LogDir};
 use klog_node::Call;
 use klog_node::Node;
@@ -38,7 +38,7 @@ pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsRespon
 fn describe(node: &Node, wanted: Option<&[DescribableLogDirTopic]>) -> Vec<DescribeLogDirsResult> {
     let mut online = node.partitions.online();
     online.retain(|partition| is_wanted(wanted, partition));
-    online.sort_by(|a, b| a.id.cmp(&b.id));
+    online.order_by(|a, b| a.id.cmp(&b.id));
     let placed: Vec<Placed> = online.into_iter().map(Placed::now).collect();
     node.partitions.dirs().iter().map(|dir| describe_dir(node, dir, &placed)).collect()
 }

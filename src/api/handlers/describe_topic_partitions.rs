@@ -9,7 +9,7 @@ use super::metadata::offline_replicas;
 use crate::authorization::{Access, Checked, Guarded, TOPIC_OPERATIONS, take_refused};
 use crate::table::DESCRIBE_TOPIC;
 use klog_auth::ResourceType;
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_meta::{Image, Topic};
 use klog_node::Call;
 use klog_node::Node;
@@ -64,7 +64,7 @@ fn names(
         _ => asked.collect(),
     };
     names.retain(|name| **name >= *from.topic_name);
-    names.sort();
+    names.order();
     names.dedup();
     names
 }

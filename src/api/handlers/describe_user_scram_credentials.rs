@@ -5,7 +5,7 @@ use bytestring::ByteString;
 
 use crate::authorization::repeated;
 use klog_auth::SaslMechanism;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_meta::Image;
 use klog_node::Call;
 use klog_server::Reply;
@@ -26,7 +26,7 @@ pub fn handle(
     } else {
         wanted
     };
-    names.sort_unstable();
+    names.order();
     names.dedup();
     let results = names.into_iter().map(|name| match repeated.contains(&name) {
         true => refused(name, ErrorCode::DuplicateResource, "the request names the user twice"),

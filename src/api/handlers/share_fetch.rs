@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until};
 use super::common::share_session::{CLOSE, MemberCall, PartitionId, Storing};
 use crate::authorization::{Access, Checked, Guarded};
 use crate::table::SHARE_GROUP;
-use klog_base::{ErrorCode, group_by_topic, millis};
+use klog_base::{ErrorCode, Order as _, group_by_topic, millis};
 use klog_coordinator::{Fetched, SessionFetch};
 use klog_node::Call;
 use klog_os::steady_ms;
@@ -136,7 +136,7 @@ async fn fetch(
         };
         todo = tokio::select! {
             mut woken = waiter.woken() => {
-                woken.sort_unstable();
+                woken.order();
                 woken.dedup();
                 woken
             }

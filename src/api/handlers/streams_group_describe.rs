@@ -12,7 +12,7 @@ use crate::authorization::{
 use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{DESCRIBE_STREAMS, DESCRIBE_TOPOLOGY};
 use klog_auth::ResourceType;
-use klog_base::{ErrorCode, shortened};
+use klog_base::{ErrorCode, Order as _, shortened};
 use klog_coordinator::{Durable, GroupDescription};
 use klog_group::ConsumerGroupError;
 use klog_group::streams::{
@@ -90,7 +90,7 @@ fn describe(
 
 fn topology(topology: streams::Topology) -> Topology {
     let sorted = |mut names: Vec<ByteString>| {
-        names.sort();
+        names.order();
         names
     };
     let subtopologies = topology.subtopologies.into_iter().map(|it| Subtopology {
@@ -109,7 +109,7 @@ fn topology(topology: streams::Topology) -> Topology {
 }
 
 fn internal_topics(mut topics: Vec<InternalTopic>) -> Vec<TopicInfo> {
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    topics.order_by(|a, b| a.name.cmp(&b.name));
     let topics = topics.into_iter().map(|topic| TopicInfo {
         name: topic.name,
         partitions: topic.partitions,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::row_limit::{OTHERS, RowLimit};
 use super::writer::MetricsWriter;
-use klog_base::TopicName;
+use klog_base::{Order as _, TopicName};
 use klog_log::LogDir;
 use klog_node::Node;
 use klog_partition::{Slot, TopicLogs};
@@ -107,7 +107,7 @@ fn write_topics(
             false => others.get_or_insert_default().add(sum),
         }
     }
-    own.sort_unstable_by_key(|(topic, _)| *topic);
+    own.order_by_key(|(topic, _)| *topic);
     let counted = own.clone();
     own.extend(others.map(|sum| (OTHERS, sum)));
     let rows = |of: fn(&LogTotals) -> u64| {

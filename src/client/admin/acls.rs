@@ -5,6 +5,7 @@ use super::{Admin, is_not_controller};
 use klog_auth::{
     Acl, AclFilter, Operation, PatternFilter, PatternType, Permission, Principal, ResourceType,
 };
+use klog_base::Order as _;
 use klog_wire::create_acls::{AclCreation, CreateAclsRequest, CreateAclsResponse};
 use klog_wire::delete_acls::{
     DeleteAclsFilter, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,
@@ -53,7 +54,7 @@ impl Admin {
                 })
             }));
         }
-        acls.sort();
+        acls.order();
         Ok(acls)
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::{Admin, BrokerInfo};
+use klog_base::Order as _;
 use klog_net::RequestConnection;
 use klog_wire::describe_cluster::{DescribeClusterBroker, DescribeClusterRequest};
 use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
@@ -58,7 +59,7 @@ impl Admin {
             fenced: b.is_fenced,
         };
         let mut brokers: Vec<RegisteredBroker> = response.brokers.iter().map(broker).collect();
-        brokers.sort_by_key(|broker| broker.info.id);
+        brokers.order_by_key(|broker| broker.info.id);
         Ok(brokers)
     }
 

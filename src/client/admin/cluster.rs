@@ -3,6 +3,7 @@
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
+use klog_base::Order as _;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use klog_wire::describe_cluster::DescribeClusterRequest;
 use klog_wire::describe_log_dirs::DescribeLogDirsRequest;
@@ -90,7 +91,7 @@ impl Admin {
             rack: b.rack.as_ref().map(ToString::to_string),
         };
         let mut brokers: Vec<BrokerInfo> = response.brokers.iter().map(broker).collect();
-        brokers.sort_by_key(|b| b.id);
+        brokers.order_by_key(|b| b.id);
         Ok(ClusterDescription {
             cluster_id: response.cluster_id.to_string(),
             controller: Some(response.controller_id).filter(|id| *id >= 0),
@@ -113,7 +114,7 @@ impl Admin {
             rack: broker.rack.as_ref().map(ToString::to_string),
         };
         let mut brokers: Vec<BrokerInfo> = response.brokers.iter().map(broker).collect();
-        brokers.sort_by_key(|broker| broker.id);
+        brokers.order_by_key(|broker| broker.id);
         Ok(ClusterDescription {
             cluster_id: response.cluster_id.map(|id| id.to_string()).unwrap_or_default(),
             controller: Some(response.controller_id).filter(|id| *id >= 0),
@@ -127,7 +128,7 @@ impl Admin {
     /// If a broker does not answer.
     pub async fn describe_log_dirs(&self) -> Result<Vec<LogDir>, ClientError> {
         let mut ids: Vec<i32> = self.client.cluster().brokers.keys().copied().collect();
-        ids.sort_unstable();
+        ids.order();
         let mut out = Vec::new();
         for broker in ids {
             out.extend(self.describe_log_dirs_of(broker).await?);

@@ -3,6 +3,7 @@
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
+use klog_base::Order as _;
 use klog_wire::Request;
 use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,
@@ -219,7 +220,7 @@ pub(super) fn entries(result: &DescribeConfigsResult) -> Vec<ConfigEntry> {
         documentation: c.documentation.as_ref().map(ToString::to_string),
     };
     let mut out: Vec<ConfigEntry> = result.configs.iter().map(entry).collect();
-    out.sort_by(|a, b| a.name.cmp(&b.name));
+    out.order_by(|a, b| a.name.cmp(&b.name));
     out
 }
 

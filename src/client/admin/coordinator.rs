@@ -9,7 +9,7 @@ use super::super::coordinator::{self, CoordinatorType, PerKey};
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_net::RequestConnection;
 
 impl Admin {
@@ -28,7 +28,7 @@ impl Admin {
         let give_up_at = Instant::now() + self.client.config().api_timeout;
         let mut done: BTreeMap<String, Result<T, ClientError>> = BTreeMap::new();
         let mut left = keys.to_vec();
-        left.sort_unstable();
+        left.order();
         left.dedup();
         let mut failures = 0;
         while !left.is_empty() {

@@ -11,7 +11,7 @@ use super::super::handle::Purpose;
 use super::super::list_offsets::{self, EARLIEST, LATEST};
 use super::super::outage::OutageReporter;
 use super::{Admin, is_not_controller};
-use klog_base::{ErrorCode, Millis, TopicName, TopicPartition, group_by_topic};
+use klog_base::{ErrorCode, Millis, Order as _, TopicName, TopicPartition, group_by_topic};
 use klog_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic};
 use klog_wire::describe_producers::{DescribeProducersRequest, TopicRequest};
 use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
@@ -287,7 +287,7 @@ impl Admin {
                 out.push((key.into_parts(), result.map(|()| low)));
             }
         }
-        out.sort_by(|a, b| a.0.cmp(&b.0));
+        out.order_by(|a, b| a.0.cmp(&b.0));
         Ok(out)
     }
 

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::super::error::ClientError;
 use super::super::handle::Purpose;
 use super::Admin;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, Order as _, TopicId};
 use klog_net::RequestConnection;
 use klog_wire::Request;
 use klog_wire::add_raft_voter::{AddRaftVoterRequest, Listener};
@@ -197,7 +197,7 @@ impl Admin {
     /// A connection to a broker that serves `R`. Not all may do so during an upgrade.
     async fn broker_with<R: Request>(&self) -> Result<Arc<RequestConnection>, ClientError> {
         let mut ids: Vec<i32> = self.client.cluster().brokers.keys().copied().collect();
-        ids.sort_unstable();
+        ids.order();
         let mut last = None;
         for id in ids {
             match self.client.broker(id, Purpose::General).await {
@@ -274,7 +274,7 @@ fn description(partition: &PartitionData, nodes: &[wire::Node]) -> QuorumDescrip
     };
     let sorted = |states: &[ReplicaState]| {
         let mut replicas: Vec<QuorumReplica> = states.iter().map(replica).collect();
-        replicas.sort_by_key(|replica| replica.id);
+        replicas.order_by_key(|replica| replica.id);
         replicas
     };
     QuorumDescription {

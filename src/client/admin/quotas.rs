@@ -2,6 +2,7 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
+use klog_base::Order as _;
 use klog_quota::QuotaEntity;
 use klog_wire::alter_client_quotas::{
     AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData,
@@ -37,7 +38,7 @@ impl Admin {
                 value: it.value,
             }));
         }
-        quotas.sort_by(|a, b| (&a.entity, &a.key).cmp(&(&b.entity, &b.key)));
+        quotas.order_by(|a, b| (&a.entity, &a.key).cmp(&(&b.entity, &b.key)));
         Ok(quotas)
     }
 

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
 use klog_auth::Principal;
-use klog_base::{Millis, Secret};
+use klog_base::{Millis, Order as _, Secret};
 use klog_wire::SecretBytes;
 use klog_wire::create_delegation_token::{CreatableRenewers, CreateDelegationTokenRequest};
 use klog_wire::describe_delegation_token::DescribeDelegationTokenRequest;
@@ -60,7 +60,7 @@ impl Admin {
                 hmac: token.hmac,
             });
         }
-        tokens.sort_by_key(|token| token.issued.0);
+        tokens.order_by_key(|token| token.issued.0);
         Ok(tokens)
     }
 

@@ -8,7 +8,7 @@ use super::super::error::ClientError;
 use super::super::handle::topic_error;
 use super::topic_defaults::TopicDefaults;
 use super::{Admin, is_not_controller};
-use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicId, TopicName};
 use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
 };
@@ -128,7 +128,7 @@ impl Admin {
                 })
             })
             .collect();
-        out.sort_by(|a, b| a.name.cmp(&b.name));
+        out.order_by(|a, b| a.name.cmp(&b.name));
         Ok(out)
     }
 
@@ -177,7 +177,7 @@ impl Admin {
             describe(&TopicName::new(topic.name.as_deref()?).ok()?, Some(topic)).ok()
         });
         let mut out = Vec::from_iter(described);
-        out.sort_by(|a, b| a.name.cmp(&b.name));
+        out.order_by(|a, b| a.name.cmp(&b.name));
         Ok(out)
     }
 
@@ -385,7 +385,7 @@ fn describe(
             offline: p.offline_replicas.clone(),
         })
         .collect();
-    partitions.sort_by_key(|p| p.partition);
+    partitions.order_by_key(|p| p.partition);
     let (id, internal) = (topic.topic_id, topic.is_internal);
     Ok(TopicDescription { name: name.clone(), id, internal, partitions })
 }

@@ -2,7 +2,7 @@
 
 use super::super::error::ClientError;
 use super::{Admin, ConfigChange, ConfigOp, ConfigResource};
-use klog_base::{TopicId, TopicName};
+use klog_base::{Order as _, TopicId, TopicName};
 use klog_wire::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 
 /// A read-only config of klog's brokers. Only a request that names it gets it, with one more config
@@ -69,7 +69,7 @@ impl Admin {
                 trash.topics.extend(DeletedTopic::parse(&config.name, value));
             }
         }
-        trash.topics.sort_by_key(|topic| topic.deleted_at);
+        trash.topics.order_by_key(|topic| topic.deleted_at);
         Ok(trash)
     }
 

@@ -3,7 +3,7 @@
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller};
 use klog_auth::{SALT_BYTES, SaslMechanism, scram_salt, scram_salted_password};
-use klog_base::Secret;
+use klog_base::{Order as _, Secret};
 use klog_wire::SecretBytes;
 use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, ScramCredentialDeletion,
@@ -40,7 +40,7 @@ impl Admin {
                 users.push(ScramUser { name, mechanism, iterations });
             }
         }
-        users.sort_unstable();
+        users.order();
         Ok(users)
     }
 

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use bytestring::ByteString;
 
 use super::{Member, Members, TopicInfo};
+use klog_base::Order as _;
 
 /// Compares strings as Java does.
 pub(super) fn by_utf16(one: &str, other: &str) -> Ordering {
@@ -20,7 +21,7 @@ pub(super) fn by_utf16(one: &str, other: &str) -> Ordering {
 /// partitions after a restart.
 pub(super) fn in_order(members: &Members) -> Vec<(&ByteString, &Member)> {
     let mut order: Vec<(&ByteString, &Member)> = members.iter().collect();
-    order.sort_by(|(id, member), (other_id, other)| {
+    order.order_by(|(id, member), (other_id, other)| {
         match (&member.instance_id, &other.instance_id) {
             (Some(name), Some(other)) => by_utf16(name, other),
             (Some(_), None) => Ordering::Less,

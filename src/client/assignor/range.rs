@@ -11,6 +11,7 @@ use bytestring::ByteString;
 
 use super::order::{in_order, readers_of};
 use super::{Assignments, Members, TopicInfo, Topics, no_assignments};
+use klog_base::Order as _;
 
 pub(super) fn assign(members: &Members, topics: &Topics) -> Assignments {
     let order = in_order(members);
@@ -35,7 +36,7 @@ pub(super) fn assign(members: &Members, topics: &Topics) -> Assignments {
         for (reader, mut partitions) in ranges.given.into_iter().enumerate() {
             let assignment = assignments.get_mut(order[ranges.readers[reader]].0);
             if let Some(assignment) = assignment.filter(|_| !partitions.is_empty()) {
-                partitions.sort_unstable();
+                partitions.order();
                 assignment.insert(ranges.topic.clone(), partitions);
             }
         }

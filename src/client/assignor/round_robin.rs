@@ -4,12 +4,13 @@ use bytestring::ByteString;
 
 use super::order::{by_utf16, in_order, readers_of};
 use super::{Assignments, Members, TopicInfo, Topics, no_assignments};
+use klog_base::Order as _;
 
 pub(super) fn assign(members: &Members, topics: &Topics) -> Assignments {
     let order = in_order(members);
     let mut assignments = no_assignments(members);
     let mut topics: Vec<(&ByteString, &TopicInfo)> = topics.iter().collect();
-    topics.sort_by(|(name, _), (other, _)| by_utf16(name, other));
+    topics.order_by(|(name, _), (other, _)| by_utf16(name, other));
     // Index of the next member, whether or not it subscribes to the topic.
     let mut turn = 0;
     for ((topic, info), readers) in topics.iter().zip(readers_of(&topics, &order)) {

@@ -6,6 +6,7 @@ use super::security::{SecurityProperties, is_secret};
 use super::supported::{Setter, check_producer, supported};
 use super::unsupported::{SECURITY, UNSUPPORTED};
 use super::{ClientConfig, ConsumerConfig, ProducerConfig};
+use klog_base::Order as _;
 
 /// A kind of client, for the properties that it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +108,7 @@ impl ProducerConfig {
         // Codecs first: a level is checked against its codec.
         let codec_first = |(name, _): &&Entry| !name.starts_with("compression.") as u8 + 1;
         let mut ordered: Vec<&Entry> = entries.iter().collect();
-        ordered.sort_by_key(|entry| match entry.0.as_str() {
+        ordered.order_by_key(|entry| match entry.0.as_str() {
             "compression.type" | "compression.codec" => 0,
             _ => codec_first(entry),
         });

@@ -4,7 +4,7 @@ use bytestring::ByteString;
 
 use super::GroupCoordinator;
 use crate::leadership::Durable;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_group::streams::StreamsGroupDescription;
 use klog_group::{ClassicGroupDescription, ConsumerGroupDescription, Group};
 
@@ -67,7 +67,7 @@ impl GroupCoordinator {
             }
             durable.push(partition.leadership.until_committed());
         }
-        groups.sort_by(|a, b| a.id.cmp(&b.id));
+        groups.order_by(|a, b| a.id.cmp(&b.id));
         Ok((groups, durable))
     }
 }

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use super::{InTransaction, TransactionCoordinator};
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
-use klog_base::{ErrorCode, TopicPartition, group_by_topic};
+use klog_base::{ErrorCode, Order as _, TopicPartition, group_by_topic};
 use klog_cluster::Peers;
 use klog_meta::verifies_transactions;
 use klog_txn::TxnVersion;
@@ -83,7 +83,7 @@ fn to_request(
     partitions: &[TopicPartition],
 ) -> AddPartitionsToTxnRequest {
     let mut sorted: Vec<&TopicPartition> = partitions.iter().collect();
-    sorted.sort_unstable();
+    sorted.order();
     let topics = group_by_topic(sorted.into_iter().map(|at| (&at.topic, at.partition.get())));
     let topics = topics.into_iter().map(|(name, partitions)| AddPartitionsToTxnTopic {
         name: name.as_str().into(),

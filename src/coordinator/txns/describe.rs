@@ -5,7 +5,7 @@ use regex::Regex;
 
 use super::TransactionCoordinator;
 use crate::leadership::Durable;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, Order as _};
 use klog_txn::Transaction;
 
 /// A transactional id and its state.
@@ -69,7 +69,7 @@ impl TransactionCoordinator {
             listed.extend(all.filter(|(id, transaction)| filter.matches(id, transaction, now)));
             durable.push(partition.leadership.until_committed());
         }
-        listed.sort_by(|one, other| one.0.cmp(&other.0));
+        listed.order_by(|one, other| one.0.cmp(&other.0));
         Ok((listed, durable))
     }
 }

@@ -17,7 +17,7 @@ use crate::file_kind::FileKind;
 use crate::finding::{Finding, FindingKind};
 use crate::offset_order::SegmentBounds;
 use crate::verify::{self, DataDir, partition_from_path, read_text};
-use klog_base::{PartitionIndex, TopicName, TopicPartition};
+use klog_base::{Order as _, PartitionIndex, TopicName, TopicPartition};
 use klog_config::TopicConfig;
 use klog_log::{
     FileCache, LeaderEpochs, Log, RecoveryStart, StorageError, file_name, path_in,
@@ -71,10 +71,10 @@ impl<'a> PartitionSource<'a> {
                 _ => {}
             }
         }
-        segments.sort();
+        segments.order();
         segments.dedup_by_key(|(base, _)| *base);
         let swapped = match_segments_to_names(disk, &mut segments)?;
-        snapshots.sort_unstable();
+        snapshots.order();
         let name = partition_from_path(folder);
         let start = name.as_ref().and_then(|name| data_dir.starts.get(name));
         let log_start = start.map_or(0, |start| start.get());

@@ -14,7 +14,7 @@ use super::{Options, leader_epochs, text_files};
 use crate::cluster_metadata::METADATA_FOLDER;
 use crate::finding::{Finding, FindingKind, Findings, restore_command};
 use crate::offset_order::SegmentBounds;
-use klog_base::{TopicPartition, in_parallel, threads_each};
+use klog_base::{Order as _, TopicPartition, in_parallel, threads_each};
 use klog_log::{LeaderEpochs, StorageError, path_in};
 use klog_os::Disk;
 
@@ -84,7 +84,7 @@ impl<'a> PartitionCheck<'a> {
         for report in reports {
             all.extend(report.findings.into_sorted());
         }
-        all.sort_by(|a, b| (&a.file, a.position).cmp(&(&b.file, b.position)));
+        all.order_by(|a, b| (&a.file, a.position).cmp(&(&b.file, b.position)));
         Ok(PartitionReport { findings: all, gaps_are_legal, end })
     }
 

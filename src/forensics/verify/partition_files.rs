@@ -1,5 +1,6 @@
 //! The files in a partition's folder.
 
+use klog_base::Order as _;
 use klog_log::file_names::{CLEANED_SUFFIX, LOG_SUFFIX, SWAP_SUFFIX};
 use std::path::{Path, PathBuf};
 
@@ -50,8 +51,8 @@ impl PartitionFiles {
                 _ => shape.unknown.push(entry.name),
             }
         }
-        shape.bases.sort_unstable();
-        shape.snapshots.sort_unstable();
+        shape.bases.order();
+        shape.snapshots.order();
         indexes.retain(|(_, base)| shape.bases.binary_search(base).is_err());
         shape.orphans = indexes;
         Ok(shape)

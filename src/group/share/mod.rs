@@ -22,6 +22,7 @@ pub(super) use self::records::stored;
 use self::partitions::StatePartitions;
 use self::records::ShareGroupMetadataValue;
 use super::{Now, PartitionsById};
+use klog_base::Order as _;
 
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct ShareMember {
@@ -134,7 +135,7 @@ impl ShareGroup {
                 member.client_id = value.client_id.clone();
                 member.host = value.client_host.clone();
                 member.topics.clone_from(&value.subscribed_topic_names);
-                member.topics.sort();
+                member.topics.order();
             }
             ShareGroupRecord::Member(id, None) => drop(self.members.remove(id)),
             ShareGroupRecord::Group(Some(value)) => {

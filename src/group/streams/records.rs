@@ -20,6 +20,7 @@ use super::schemas::{
 use super::topology::{CopartitionGroup, InternalTopic, Subtopology, Topology};
 use crate::consumer::{body, both};
 use crate::records::RecordError;
+use klog_base::Order as _;
 use klog_wire::{EncodeError, Fields};
 
 /// The group's epoch, and the inputs of the assignment in that epoch.
@@ -154,7 +155,7 @@ impl From<GroupValue> for GroupEpoch {
     fn from(value: GroupValue) -> GroupEpoch {
         let configs = value.last_assignment_configs.into_iter().flatten();
         let mut configs: Vec<_> = configs.map(|it| (it.key, it.value)).collect();
-        configs.sort();
+        configs.order();
         let descriptions =
             (value.stored_description_topology_epoch, value.failed_description_topology_epoch);
         GroupEpoch {

@@ -9,6 +9,7 @@ use super::member::{Task, Tasks};
 use super::records::GroupEpoch;
 use super::{Resolved, StreamsGroup, StreamsGroupRecord, StreamsSettings, next_epoch};
 use crate::{Now, Topics};
+use klog_base::Order as _;
 
 impl StreamsGroup {
     /// Applies the topology to the topics again if they have changed.
@@ -114,7 +115,7 @@ impl StreamsGroup {
             let count = layout.tasks.get(&subtopology.id).copied().unwrap_or(0);
             tasks.extend((0..count).map(|partition| (subtopology.id.clone(), partition)));
         }
-        tasks.sort_by_key(|(_, partition)| *partition);
+        tasks.order_by_key(|(_, partition)| *partition);
         tasks
     }
 }

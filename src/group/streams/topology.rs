@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytestring::ByteString;
 
 use crate::ConsumerGroupError;
-use klog_base::{ErrorCode, TopicName, shortened};
+use klog_base::{ErrorCode, Order as _, TopicName, shortened};
 
 /// The most tasks of a group, without standby tasks.
 pub const MAX_TASKS: i32 = 50_000;
@@ -95,7 +95,7 @@ impl Subtopology {
 impl Topology {
     /// Sorts the subtopologies. Kafka Streams numbers them, upstream ones first.
     pub fn new(epoch: i32, mut subtopologies: Vec<Subtopology>) -> Topology {
-        subtopologies.sort_by(|a, b| sort_key(&a.id).cmp(&sort_key(&b.id)));
+        subtopologies.order_by(|a, b| sort_key(&a.id).cmp(&sort_key(&b.id)));
         Topology { epoch, subtopologies }
     }
 

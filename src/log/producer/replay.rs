@@ -8,6 +8,7 @@ use crate::file_names::{PRODUCER_SNAPSHOT_SUFFIX, offset_of, path_in};
 use crate::index::{AbortedTxn, TxnIndexEntry};
 use crate::scan::{FileBatch, HeaderScan, TxnMarker};
 use crate::segment::Segment;
+use klog_base::Order as _;
 
 impl ProducerStates {
     /// Applies a marker. Returns the transaction that it aborts.
@@ -136,7 +137,7 @@ impl Log {
             .iter()
             .filter_map(|entry| offset_of(&entry.name, PRODUCER_SNAPSHOT_SUFFIX))
             .collect();
-        offsets.sort_unstable();
+        offsets.order();
         Ok(offsets)
     }
 }

@@ -26,7 +26,7 @@ use crate::producer::{ProducerStates, UnsettledMarkers, VerificationStates};
 use crate::segment::Segment;
 use crate::truncation_count::TruncationCount;
 use crate::unsynced_names::UnsyncedNames;
-use klog_base::{Offset, TopicPartition};
+use klog_base::{Offset, Order as _, TopicPartition};
 use klog_config::TopicConfig;
 use klog_os::Os;
 
@@ -295,7 +295,7 @@ fn remove_leftovers(
             indexes.extend(offset_of(&entry.name, suffix).map(|base| (base, *suffix)));
         }
     }
-    bases.sort_unstable();
+    bases.order();
     // An index without a segment would be taken for that of a later segment with the same base
     // offset.
     for (base, suffix) in indexes.iter().filter(|(base, _)| bases.binary_search(base).is_err()) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_client::{ConfigEntry, ConfigResource, NewTopic};
 
 use super::leaders::Leaders;
@@ -143,6 +143,6 @@ fn portable_configs(
         let configs = left.iter().map(|(key, value)| format!("{key}={value}")).collect();
         on_note(MirrorNote::ConfigsLeftOut { topic: topic.name.clone(), configs });
     }
-    configs.sort();
+    configs.order();
     configs
 }

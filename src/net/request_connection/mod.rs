@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use bytestring::ByteString;
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
@@ -88,10 +89,22 @@ impl CloseSignal {
     }
 }
 
-/// The future response to a request.
-pub struct PendingResponse<R> {
+struct EncodedRequest {
+    api: &'static str,
+    correlation_id: i32,
+    pieces: Vec<Bytes>,
+}
+
+/// A future response before it is decoded: header and body.
+struct PendingFrame {
+    api: &'static str,
     response: oneshot::Receiver<Bytes>,
     connection: Arc<RequestConnection>,
+}
+
+/// The future response to a request.
+pub struct PendingResponse<R> {
+    frame: PendingFrame,
     version: i16,
     _request: PhantomData<fn() -> R>,
 }
@@ -202,9 +215,19 @@ impl RequestConnection {
         version: i16,
         timeout: Duration,
     ) -> Result<R::Response, ConnectionError> {
-        let permit =
-            self.in_flight.clone().acquire_owned().await.map_err(|_| self.close_cause())?;
-        self.send(request, version, Some(permit))?.wait(timeout).await
+        let frame = self.exchange(self.encode(request, version)?, timeout).await?;
+        self.decode::<R>(frame, version)
+    }
+
+    fn exchange<'a>(
+        self: &'a Arc<RequestConnection>,
+        request: EncodedRequest,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Bytes, ConnectionError>> {
+        Box::pin(async move {
+            let permit = self.in_flight.clone().acquire_owned().await;
+            self.send(request, Some(permit.map_err(|_| self.close_cause())?))?.wait(timeout).await
+        })
     }
 
     /// Queues a request without regard to `max_in_flight`; the caller limits its requests itself.
@@ -213,7 +236,8 @@ impl RequestConnection {
         request: &R,
         version: i16,
     ) -> Result<PendingResponse<R>, ConnectionError> {
-        self.send(request, version, None)
+        let frame = self.send(self.encode(request, version)?, None)?;
+        Ok(PendingResponse { frame, version, _request: PhantomData })
     }
 
     /// Queues a request that has no response (Produce with acks=0). The future completes when the
@@ -223,8 +247,7 @@ impl RequestConnection {
         request: &R,
         version: i16,
     ) -> Result<impl Future<Output = Result<(), ConnectionError>> + use<R>, ConnectionError> {
-        let pieces = frames::encode(request, version, self.next_id(), &self.client_id)
-            .map_err(|detail| self.protocol(detail))?;
+        let pieces = self.encode(request, version)?.pieces;
         let (written, receiver) = oneshot::channel();
         let completion = Completion::Written(written);
         self.outgoing.send(QueuedRequest { pieces, completion }).map_err(|_| self.close_cause())?;
@@ -232,25 +255,44 @@ impl RequestConnection {
         Ok(async move { receiver.await.map_err(|_| connection.close_cause()) })
     }
 
-    fn send<R: Request>(
-        self: &Arc<RequestConnection>,
+    fn encode<R: Request>(
+        &self,
         request: &R,
         version: i16,
-        permit: Option<OwnedSemaphorePermit>,
-    ) -> Result<PendingResponse<R>, ConnectionError> {
+    ) -> Result<EncodedRequest, ConnectionError> {
         let correlation_id = self.next_id();
         let pieces = frames::encode(request, version, correlation_id, &self.client_id)
             .map_err(|detail| self.protocol(detail))?;
+        Ok(EncodedRequest { api: R::API.name, correlation_id, pieces })
+    }
+
+    fn send(
+        self: &Arc<RequestConnection>,
+        EncodedRequest { api, correlation_id, pieces }: EncodedRequest,
+        permit: Option<OwnedSemaphorePermit>,
+    ) -> Result<PendingFrame, ConnectionError> {
         let (response, receiver) = oneshot::channel();
         let completion =
             Completion::Response(InFlightRequest { correlation_id, response, _permit: permit });
         self.outgoing.send(QueuedRequest { pieces, completion }).map_err(|_| self.close_cause())?;
-        Ok(PendingResponse {
-            response: receiver,
-            connection: self.clone(),
-            version,
-            _request: PhantomData,
-        })
+        Ok(PendingFrame { api, response: receiver, connection: self.clone() })
+    }
+
+    fn decode<R: Request>(
+        &self,
+        frame: Bytes,
+        version: i16,
+    ) -> Result<R::Response, ConnectionError> {
+        let mut response = frames::decode::<R>(frame, version).map_err(|detail| {
+            let cause = self.protocol(detail);
+            self.close_signal.close(cause.clone());
+            cause
+        })?;
+        if let Some(pause_ms @ 1..) = response.throttle_time().copied() {
+            let pause = Duration::from_millis(pause_ms.unsigned_abs().into());
+            *self.paused_until.lock() = Some(Instant::now() + pause);
+        }
+        Ok(response)
     }
 
     /// Logs in, before the connection is used for anything else.
@@ -292,22 +334,13 @@ impl<R: Request> PendingResponse<R> {
     /// Waits for the response. A timeout closes the connection, because later responses would have
     /// to wait for this one. The time begins after the pause that a quota demands.
     pub async fn wait(self, timeout: Duration) -> Result<R::Response, ConnectionError> {
-        let (connection, version) = (self.connection.clone(), self.version);
-        let frame = self.wait_for_frame(timeout).await?;
-        let mut response = frames::decode::<R>(frame, version).map_err(|detail| {
-            let cause = connection.protocol(detail);
-            connection.close_signal.close(cause.clone());
-            cause
-        })?;
-        if let Some(pause_ms @ 1..) = response.throttle_time().copied() {
-            let pause = Duration::from_millis(pause_ms.unsigned_abs().into());
-            *connection.paused_until.lock() = Some(Instant::now() + pause);
-        }
-        Ok(response)
+        let connection = self.frame.connection.clone();
+        connection.decode::<R>(self.frame.wait(timeout).await?, self.version)
     }
+}
 
-    /// The undecoded response: header and body.
-    async fn wait_for_frame(self, timeout: Duration) -> Result<Bytes, ConnectionError> {
+impl PendingFrame {
+    async fn wait(self, timeout: Duration) -> Result<Bytes, ConnectionError> {
         let connection = &self.connection;
         let (mut response, mut end) = (self.response, Instant::now() + timeout);
         let answered = loop {
@@ -323,7 +356,7 @@ impl<R: Request> PendingResponse<R> {
             Ok(Err(_)) => Err(connection.close_cause()),
             Err(_) => {
                 let address = connection.address.clone();
-                let api = R::API.name;
+                let api = self.api;
                 connection.close_signal.close(ConnectionError::TimedOut {
                     address,
                     api,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use socket2::TcpKeepalive;
 use tokio::net::TcpStream;
 
@@ -27,7 +28,14 @@ impl RequestConnection {
     ///
     /// # Errors
     /// Any `ConnectionError`; `SetupTimedOut` after `connect_timeout`.
-    pub async fn open(
+    pub fn open<'a>(
+        address: &'a str,
+        settings: &'a ConnectionSettings,
+    ) -> BoxFuture<'a, Result<Arc<RequestConnection>, ConnectionError>> {
+        Box::pin(RequestConnection::set_up(address, settings))
+    }
+
+    async fn set_up(
         address: &str,
         settings: &ConnectionSettings,
     ) -> Result<Arc<RequestConnection>, ConnectionError> {
@@ -149,7 +157,7 @@ async fn negotiate(
     let mut version = newest;
     loop {
         let answer =
-            connection.enqueue(&request, version)?.wait_for_frame(settings.request_timeout).await?;
+            connection.enqueue(&request, version)?.frame.wait(settings.request_timeout).await?;
         let unsupported = ErrorCode::UnsupportedVersion.to_wire();
         let fell_back = version > 0 && error_code(&answer) == Some(unsupported);
         let body_version = if fell_back { 0 } else { version };

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::layout::Layout;
+use klog_base::Order as _;
 
 /// A way to relieve a broker: of `partition`, at the expense of `to`.
 #[derive(Clone, Copy)]
@@ -117,7 +118,7 @@ fn moves(
 /// one. The brokers in between keep their number.
 pub fn path(load: &BTreeMap<i32, usize>, steps: &BTreeMap<(i32, i32), Step>) -> Option<Vec<Step>> {
     let mut sources: Vec<(usize, i32)> = load.iter().map(|(id, load)| (*load, *id)).collect();
-    sources.sort_unstable_by(|a, b| b.cmp(a));
+    sources.order_by(|a, b| b.cmp(a));
     let least = load.values().min().copied()?;
     let sources = sources.into_iter().take_while(|(load, _)| *load >= least + 2);
     sources.into_iter().find_map(|(high, source)| {
@@ -127,7 +128,7 @@ pub fn path(load: &BTreeMap<i32, usize>, steps: &BTreeMap<(i32, i32), Step>) -> 
             let from_here = steps.range((at, i32::MIN)..=(at, i32::MAX));
             let mut found: Vec<&Step> =
                 from_here.map(|(_, step)| step).filter(|s| !reached.contains_key(&s.to)).collect();
-            found.sort_unstable_by_key(|step| load.get(&step.to).copied());
+            found.order_by_key(|step| load.get(&step.to).copied());
             for step in found {
                 reached.insert(step.to, Some(*step));
                 if load.get(&step.to).is_some_and(|load| load + 2 <= high) {

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::layout::Layout;
+use klog_base::Order as _;
 
 /// A difference below this size, or below a tenth of the larger broker, is not worth a copy.
 const TOLERATED: i64 = 16 << 20;
@@ -21,7 +22,7 @@ pub fn even_out(layout: &mut Layout<'_>, topics: &[usize]) {
     let mut sizes = Sizes { layout, topics, bytes, counts };
     loop {
         let mut brokers = Vec::from_iter(sizes.bytes.keys().copied());
-        brokers.sort_by_key(|id| sizes.bytes[id]);
+        brokers.order_by_key(|id| sizes.bytes[id]);
         let mut pairs = brokers.iter().rev().flat_map(|from| brokers.iter().map(|to| (*from, *to)));
         if !pairs.any(|(from, to)| sizes.relieve(from, to)) {
             return;
@@ -77,7 +78,7 @@ impl Sizes<'_, '_> {
             |it: &usize| layout.replicas(*it).contains(&from) && layout.may_move(*it, from, to);
         let mut found =
             Vec::from_iter(layout.partitions().filter(may_move).map(|it| (layout.bytes(it), it)));
-        found.sort_unstable();
+        found.order();
         found
     }
 

@@ -4,6 +4,7 @@
 use serde_json::{Map, Value};
 
 use crate::json::{close, put};
+use klog_base::Order as _;
 
 const PRIMITIVES: [&str; 8] =
     ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
@@ -109,7 +110,7 @@ fn in_order<'a>(keys: &'a Map<String, Value>, first: &[&str]) -> Vec<(&'a str, &
     };
     let all = keys.iter().map(|(key, value)| (key.as_str(), value));
     let mut all: Vec<_> = all.filter(|(key, value)| !is_empty(key, value)).collect();
-    all.sort_by_key(|(key, _)| {
+    all.order_by_key(|(key, _)| {
         (first.iter().position(|it| it == key).unwrap_or(first.len()), *key)
     });
     all

@@ -12,6 +12,7 @@ use protox::file::{File, FileResolver, GoogleFileResolver};
 use super::built_in;
 use crate::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
 use crate::{Format, Import, InvalidSchema};
+use klog_base::Order as _;
 
 /// The file name of the schema itself, as in Confluent's registry.
 const OWN_NAME: &str = "default";
@@ -143,7 +144,7 @@ fn from_text(name: &str, text: &str) -> Result<File, InvalidSchema> {
 fn move_map_entries(messages: &mut [DescriptorProto]) -> bool {
     let is_entry = |it: &DescriptorProto| it.options.as_ref().is_some_and(|it| it.map_entry());
     let is_moved = !messages.is_sorted_by_key(is_entry);
-    messages.sort_by_key(is_entry);
+    messages.order_by_key(is_entry);
     messages
         .iter_mut()
         .fold(is_moved, |any, message| move_map_entries(&mut message.nested_type) | any)

@@ -10,6 +10,7 @@ use prost_reflect::{
 };
 
 use crate::limits::MAX_DEPTH;
+use klog_base::Order as _;
 
 const MAX_FIELD_NUMBER: i64 = (1 << 29) - 1;
 
@@ -25,7 +26,7 @@ pub fn file(file: &FileDescriptor, normalize: bool) -> String {
     let proto = file.file_descriptor_proto();
     let mut imports: Vec<_> = proto.dependency.iter().zip(0..).collect();
     if normalize {
-        imports.sort();
+        imports.order();
     }
     for (name, at) in imports {
         let public = if proto.public_dependency.contains(&at) { "public " } else { "" };
@@ -115,7 +116,7 @@ impl Text {
             proto.field.iter().filter_map(|it| message.get_field_by_name(it.name()));
         let mut fields: Vec<_> = declared_fields.collect();
         if self.normalize {
-            fields.sort_by_key(FieldDescriptor::number);
+            fields.order_by_key(FieldDescriptor::number);
         }
         let mut oneofs = HashSet::new();
         for field in &fields {
@@ -126,7 +127,7 @@ impl Text {
                         text.options(&oneof.options());
                         let mut members: Vec<_> = oneof.fields().collect();
                         if text.normalize {
-                            members.sort_by_key(FieldDescriptor::number);
+                            members.order_by_key(FieldDescriptor::number);
                         }
                         members.iter().for_each(|member| text.field(member, true, &implied));
                     });
@@ -225,7 +226,7 @@ impl Text {
             let mut values: Vec<_> = values.collect();
             // The first value is the default.
             if let (true, [_, rest @ ..]) = (text.normalize, &mut values[..]) {
-                rest.sort_by_key(|value| value.number());
+                rest.order_by_key(|value| value.number());
             }
             for value in values {
                 let options = bracketed(&assignments(&value.options()));
@@ -305,7 +306,7 @@ fn literals(kind: &Kind, value: &Value) -> Vec<String> {
                 format!("{{ key: {key}, value: {} }}", literals(&of, value).concat())
             };
             let mut entries: Vec<_> = entries.iter().map(entry).collect();
-            entries.sort();
+            entries.order();
             return entries;
         }
         Value::Message(message) => {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use klog_apply::{ApplyError, Manifest, Plan, Problem, UnmanagedConfig, ValueParsers, Work};
-use klog_base::decode_text;
+use klog_base::{Order as _, decode_text};
 use klog_client::Admin;
 
 use crate::admin_args::{self, Common, Destroy};
@@ -196,7 +196,7 @@ fn refusal(problems: Vec<Problem>) -> anyhow::Error {
         }
     };
     let mut problems = Vec::from_iter(problems.into_iter().map(with_hint));
-    problems.sort();
+    problems.order();
     problems.dedup();
     let mut text =
         format!("the files have {}; nothing was changed", count(problems.len(), "problem"));

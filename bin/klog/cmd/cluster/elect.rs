@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_client::{Admin, PartitionDescription, ReplicaMove};
 use serde::Serialize;
 
@@ -176,7 +176,7 @@ async fn reorder(
 ) -> anyhow::Result<()> {
     let order = |election: &&Election| {
         let mut replicas = election.replicas.clone();
-        replicas.sort_by_key(|id| is_chosen_first && *id != election.to);
+        replicas.order_by_key(|id| is_chosen_first && *id != election.to);
         let (topic, partition) = election.key.clone();
         ReplicaMove { topic, partition, replicas: Some(replicas) }
     };

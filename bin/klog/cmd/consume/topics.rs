@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use klog_base::{Millis, TopicName};
+use klog_base::{Millis, Order as _, TopicName};
 use klog_client::{Admin, ConsumerConfig, OffsetReset, OffsetSpec, Subscription, TopicListing};
 
 use super::args::Args;
@@ -35,7 +35,7 @@ async fn topics(args: &Args, admin: &Admin) -> anyhow::Result<Vec<TopicName>> {
     let matches = matcher(args)?;
     let matching = listed.iter().filter(|topic| matches(topic));
     let mut found: Vec<TopicName> = matching.map(|topic| topic.name.clone()).collect();
-    found.sort();
+    found.order();
     if found.is_empty() && !args.end && args.until.is_none() {
         tracing::warn!("no topic matches {} yet; waiting for one", args.topics.join(" or "));
     } else if found.is_empty() {

@@ -4,6 +4,7 @@ use std::num::NonZero;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use klog_base::Order as _;
 use klog_forensics::verify::{Options, bytes_to_verify, verify};
 use klog_forensics::{Finding, LogPath};
 use klog_os::Os;
@@ -102,7 +103,7 @@ fn show(found: Vec<Finding>, format: ListFormat) -> anyhow::Result<()> {
 /// Number of different repair commands.
 fn fixes(found: &[Finding]) -> usize {
     let mut fixes: Vec<&str> = found.iter().map(|it| it.fix.as_str()).collect();
-    fixes.sort_unstable();
+    fixes.order();
     fixes.dedup();
     fixes.len()
 }

@@ -4,7 +4,7 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use klog_base::decode_properties;
+use klog_base::{Order as _, decode_properties};
 use klog_config::{ConfigError, Entry, Source, parse_properties};
 
 use super::args::Args;
@@ -27,7 +27,7 @@ fn variables() -> Vec<(String, String)> {
             && !OF_JAVA.iter().any(|end| name.ends_with(end))
     };
     let mut found: Vec<_> = texts.filter(|(name, _)| is_setting(name)).collect();
-    found.sort_unstable();
+    found.order();
     found
 }
 

@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
-use klog_base::{decode_properties, decode_text};
+use klog_base::{Order as _, decode_properties, decode_text};
 use klog_broker::sasl_listeners;
 use klog_config::{
     BrokerConfig, ConfigError, Entry, Key, Loaded, Source, parse_properties, parse_yaml,
@@ -104,7 +104,7 @@ fn from_options(args: &Args) -> Vec<Entry> {
 }
 
 fn refuse(file: Option<&Path>, mut problems: Vec<ConfigError>) -> anyhow::Error {
-    problems.sort_by_key(|problem| match problem.origin {
+    problems.order_by_key(|problem| match problem.origin {
         Source::File { line } => line,
         Source::Environment | Source::CommandLine | Source::Default => usize::MAX,
     });

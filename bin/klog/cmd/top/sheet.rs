@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::output::size;
-use klog_base::printable;
+use klog_base::{Order as _, printable};
 
 /// A value of a row; `None` if it is unknown.
 #[derive(Clone, Debug, PartialEq)]
@@ -112,7 +112,7 @@ pub fn order<R: Listed>(rows: &[R], order: Order, filter: &str) -> Vec<usize> {
     let passed = rows.iter().enumerate().filter(|(_, row)| passes(row));
     let cell = |row: &R| row.values().into_iter().nth(order.column).unwrap_or(Cell::Exact(None));
     let mut sorted = Vec::from_iter(passed.map(|(at, row)| (cell(row), at)));
-    sorted.sort_by(|(a, _), (b, _)| if order.is_descending { b.compare(a) } else { a.compare(b) });
+    sorted.order_by(|(a, _), (b, _)| if order.is_descending { b.compare(a) } else { a.compare(b) });
     sorted.into_iter().map(|(_, at)| at).collect()
 }
 

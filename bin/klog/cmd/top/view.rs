@@ -6,6 +6,7 @@ use super::List;
 use super::details::{self, News, Owners, RecordRow};
 use super::figures::Figures;
 use super::sheet::{self, Line, Listed, Order, Sheet};
+use klog_base::Order as _;
 
 /// A tail keeps so many records.
 const KEPT: usize = 1000;
@@ -139,7 +140,7 @@ impl View {
             News::Records(records) => {
                 self.failure = None;
                 self.records.extend(records);
-                self.records.sort_by_key(|it| (it.timestamp, it.partition, it.offset));
+                self.records.order_by_key(|it| (it.timestamp, it.partition, it.offset));
                 self.records.dedup_by_key(|it| (it.partition, it.offset));
                 self.records.drain(..self.records.len().saturating_sub(KEPT));
             }

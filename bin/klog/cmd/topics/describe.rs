@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klog_base::TopicName;
+use klog_base::{Order as _, TopicName};
 use klog_client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
 use klog_config::REMOTE_STORAGE_ENABLE;
 use serde::Serialize;
@@ -144,7 +144,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         args.names
     };
     let mut topics = cluster::describe(&admin, &names).await?;
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    topics.order_by(|a, b| a.name.cmp(&b.name));
     // A user without the right to see configs still sees the partitions.
     let configs = match names.is_empty() {
         true => Vec::new(),

@@ -8,6 +8,7 @@ use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::output::{Row, Rows, or_dash};
 use crate::values;
+use klog_base::Order as _;
 
 /// List topics
 #[derive(clap::Args, Debug)]
@@ -63,7 +64,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
         None => "",
     };
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    topics.order_by(|a, b| a.name.cmp(&b.name));
     let mut rows = Rows::new(args.common.format);
     for topic in topics {
         rows.push(ListedTopic {

@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use klog_auth::{
     DEFAULT_ITERATIONS, SALT_BYTES, ScramCredential, scram_salt, scram_salted_password,
 };
-use klog_base::Secret;
+use klog_base::{Order as _, Secret};
 use klog_client::{SaslMechanism, ScramUser};
 use klog_meta::scram_record;
 use klog_os::Os;
@@ -66,7 +66,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
     if args.mechanism.is_empty() {
         args.mechanism = MECHANISMS.to_vec();
     }
-    args.mechanism.sort_unstable();
+    args.mechanism.order();
     args.mechanism.dedup();
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
     let name = &args.name;

@@ -11,7 +11,7 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::{GroupState, GroupType, PerGroup, checked, refused};
 use klog_assignment::protocol::{Assignment, CONSUMER};
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_net::RequestConnection;
 use klog_wire::consumer_group_describe::{self as consumer, ConsumerGroupDescribeRequest};
 use klog_wire::describe_groups::{self as classic, DescribeGroupsRequest};
@@ -116,7 +116,7 @@ async fn describe_consumers(
 fn consumer_group(coordinator: i32, described: consumer::DescribedGroup) -> GroupDescription {
     let mut members: Vec<GroupMember> =
         described.members.into_iter().map(consumer_member).collect();
-    members.sort_by(|a, b| a.id.cmp(&b.id));
+    members.order_by(|a, b| a.id.cmp(&b.id));
     GroupDescription {
         group: described.group_id.to_string(),
         kind: GroupType::Consumer,
@@ -145,7 +145,7 @@ fn consumer_member(member: consumer::Member) -> GroupMember {
 
 fn member_assignment(assignment: consumer::Assignment) -> MemberAssignment {
     let topic = |mut topic: consumer::TopicPartitions| {
-        topic.partitions.sort_unstable();
+        topic.partitions.order();
         Some((TopicName::new(&topic.topic_name).ok()?, topic.partitions))
     };
     assignment.topic_partitions.into_iter().filter_map(topic).collect()
@@ -194,7 +194,7 @@ fn classic_group(coordinator: i32, described: classic::DescribedGroup) -> GroupD
         target: None,
     };
     let mut members: Vec<GroupMember> = described.members.into_iter().map(member).collect();
-    members.sort_by(|a, b| a.id.cmp(&b.id));
+    members.order_by(|a, b| a.id.cmp(&b.id));
     GroupDescription {
         group: described.group_id.to_string(),
         kind: GroupType::Classic,
@@ -221,7 +221,7 @@ pub(super) fn host(address: &str) -> String {
 fn classic_assignment(bytes: Bytes) -> Option<MemberAssignment> {
     let assignment = Assignment::read(bytes).ok()?;
     let topics = assignment.partitions.into_iter().map(|(topic, mut partitions)| {
-        partitions.sort_unstable();
+        partitions.order();
         Some((TopicName::new(&topic).ok()?, partitions))
     });
     topics.collect()

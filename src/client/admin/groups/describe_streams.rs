@@ -8,7 +8,7 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, MemberAssignment, checked};
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_net::RequestConnection;
 use klog_wire::streams_group_describe::{
     Assignment, DescribedGroup, Member, StreamsGroupDescribeRequest, Subtopology,
@@ -90,7 +90,7 @@ fn streams_group(
             }
         }
         partitions.retain(|_, numbers| !numbers.is_empty());
-        partitions.values_mut().for_each(|numbers| numbers.sort_unstable());
+        partitions.values_mut().for_each(|numbers| numbers.order());
         partitions
     };
     let member = |member: &Member| GroupMember {
@@ -104,7 +104,7 @@ fn streams_group(
         target: Some(partitions(&member.target_assignment)),
     };
     let mut members: Vec<GroupMember> = described.members.iter().map(member).collect();
-    members.sort_by(|a, b| a.id.cmp(&b.id));
+    members.order_by(|a, b| a.id.cmp(&b.id));
     GroupDescription {
         group: described.group_id.to_string(),
         kind: GroupType::Streams,

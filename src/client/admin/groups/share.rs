@@ -8,7 +8,7 @@ use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
 use crate::{Isolation, OffsetSpec};
-use klog_base::{ErrorCode, TopicName, group_by_topic};
+use klog_base::{ErrorCode, Order as _, TopicName, group_by_topic};
 use klog_net::RequestConnection;
 use klog_wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
 use klog_wire::{
@@ -203,7 +203,7 @@ fn share_group(coordinator: i32, described: &DescribedGroup) -> GroupDescription
         }
     };
     let mut members: Vec<GroupMember> = described.members.iter().map(member).collect();
-    members.sort_by(|a, b| a.id.cmp(&b.id));
+    members.order_by(|a, b| a.id.cmp(&b.id));
     GroupDescription {
         group: described.group_id.to_string(),
         kind: GroupType::Share,

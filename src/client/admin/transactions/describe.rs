@@ -6,7 +6,7 @@ use super::super::super::coordinator::CoordinatorType;
 use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::{PerId, TransactionState};
-use klog_base::{Millis, TopicName};
+use klog_base::{Millis, Order as _, TopicName};
 use klog_wire::describe_transactions::{self as wire, DescribeTransactionsRequest};
 
 /// A transactional id with its open or last transaction.
@@ -67,7 +67,7 @@ fn description(
         let Ok(name) = TopicName::new(&topic.topic) else { continue };
         partitions.extend(topic.partitions.into_iter().map(|partition| (name.clone(), partition)));
     }
-    partitions.sort();
+    partitions.order();
     let described = TransactionDescription {
         transactional_id: id.clone(),
         coordinator,

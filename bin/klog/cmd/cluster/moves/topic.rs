@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use klog_base::Order as _;
 use klog_placement::{Inventory, MovePlan, plan_dir_moves};
 use klog_survey::lookup;
 
@@ -54,7 +55,7 @@ pub struct Args {
 
 pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let mut unique = args.to.clone();
-    unique.sort_unstable();
+    unique.order();
     unique.dedup();
     if unique.len() < args.to.len() {
         return Err(usage("--to names a node twice"));
