@@ -67,7 +67,7 @@ impl Export {
         self.tree.yaml()
     }
 
-    /// One object in one line.
+    /// The export as a JSON object on one line.
     pub fn json(&self) -> String {
         self.tree.json()
     }

@@ -23,7 +23,7 @@ impl Tree {
         text
     }
 
-    /// One line.
+    /// The tree as JSON on one line.
     pub fn json(&self) -> String {
         format!("{}\n", escaped(&to_json(self).to_string()))
     }

@@ -16,7 +16,7 @@ pub enum JoiningError {
     DuplicatePeer { peer: String },
     #[error("{problem}")]
     InvalidPeer { peer: String, problem: String },
-    /// One of these peers may be this node.
+    /// This node may be among the peers whose names do not resolve.
     #[error("cannot find the addresses of {}", hosts.join(", "))]
     UnresolvedPeers { hosts: Vec<String> },
     #[error("several of the peers are on this machine")]

@@ -52,7 +52,7 @@ impl Tiering {
             }
             failures = if outcome.is_ok() { 0 } else { failures.saturating_add(1) };
             *self.outage.lock() = outcome.clone().err().filter(|_| failures >= OUTAGE_FAILURES);
-            // One failed request takes no claim away.
+            // The holder keeps its claim while the store fails.
             if *state.borrow() != Some(Ok(())) {
                 state.send_replace(Some(outcome));
             }

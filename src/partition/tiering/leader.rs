@@ -56,10 +56,7 @@ impl TieredReplica {
         let retained = self.retain(epoch).await;
         let uploaded = self.upload_all(epoch).await;
         self.delete_local_copies()?;
-        let deleted = match uploaded {
-            Err(RemoteError::Gap { .. }) => Ok(()),
-            _ => self.delete_garbage(epoch, sweeps).await,
-        };
+        let deleted = self.delete_garbage(epoch, sweeps).await;
         retained.and(deleted).and(uploaded)
     }
 
