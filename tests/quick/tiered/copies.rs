@@ -39,9 +39,12 @@ fn records_after_a_restored_backup_replace_uploaded_ones() {
 
     // The copy repeats the leader epoch and the offsets before it sees the bucket.
     fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
-    let mut raw = start(&mut nodes, 2, "");
+    start(&mut nodes, 2, "");
     let others = append_others(&nodes, 2, 100);
+    // After a restart, these records lie before the start of the leader's term.
+    nodes.stop(2);
     fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
+    let mut raw = start(&mut nodes, 2, "");
     raw.until_local_start(180);
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..100) + &others);
     nodes.until_logged(2, "the leader lacks the uploaded records from offset 100 to 290");
