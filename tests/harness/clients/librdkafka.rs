@@ -1,6 +1,7 @@
 //! librdkafka through the `rdkafka` crate: the client that most tests use.
 
 use std::collections::BTreeSet;
+use std::iter;
 use std::time::{Duration, Instant};
 
 use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
@@ -166,9 +167,11 @@ pub fn next(consumer: &BaseConsumer, wait: Duration) -> Option<Record> {
     }
 }
 
-/// Like [`next`], but ignores errors.
+/// Like [`next`], but skips errors. Each failed attempt to connect queues one before the next record.
 pub fn next_despite_errors(consumer: &BaseConsumer, wait: Duration) -> Option<Record> {
-    consumer.poll(wait)?.ok().map(|message| record(&message))
+    let end = Instant::now() + wait;
+    let events = iter::from_fn(|| consumer.poll(end.saturating_duration_since(Instant::now())));
+    events.flatten().next().map(|message| record(&message))
 }
 
 /// Reads `count` records, sorted by partition and offset.
