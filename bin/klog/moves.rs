@@ -2,7 +2,9 @@
 
 use klog_base::TopicName;
 use klog_client::Admin;
-use klog_placement::{Inventory, MoveError, MoveObserver, MovePlan, execute};
+use klog_placement::{
+    Inventory, MoveError, MoveObserver, MovePlan, execute, release_throttles, running_brokers,
+};
 use klog_survey::lookup;
 use serde::Serialize;
 
@@ -19,6 +21,8 @@ pub struct MoveCommand {
     pub shows_progress: bool,
     /// The command line that continues after an interruption.
     pub again: String,
+    /// The command line that undoes the moves.
+    pub undo: String,
 }
 
 impl MoveCommand {
@@ -28,12 +32,26 @@ impl MoveCommand {
     /// If the cluster refuses, or a partition ends on other brokers.
     pub async fn carry_out(&self, admin: &Admin, plan: &MovePlan) -> anyhow::Result<()> {
         self.print(plan)?;
+        for id in plan.awaited(&running_brokers(admin).await.map_err(explain)?) {
+            message(format!("node {id} is not running: the move waits until it starts again"));
+        }
         if self.dry_run {
             return Ok(());
         }
         let mut display = MoveDisplay { command: self, waiting: None, result: Ok(()) };
         execute(admin, plan, self.throttle, &mut display).await.map_err(explain_move)?;
         std::mem::replace(&mut display.result, Ok(()))
+    }
+
+    /// For a plan without moves: an earlier run may have been interrupted before it removed its throttle.
+    ///
+    /// # Errors
+    /// If the cluster refuses.
+    pub async fn clean_up(&self, admin: &Admin, topic: Option<&TopicName>) -> anyhow::Result<()> {
+        match self.throttle.is_some() && !self.dry_run {
+            true => release_leftovers(admin, topic).await,
+            false => Ok(()),
+        }
     }
 
     fn print(&self, plan: &MovePlan) -> anyhow::Result<()> {
@@ -60,6 +78,24 @@ impl MoveCommand {
     }
 }
 
+/// Removes the throttle from one topic or from all, unless they still move.
+///
+/// # Errors
+/// If the cluster refuses.
+pub async fn release_leftovers(admin: &Admin, topic: Option<&TopicName>) -> anyhow::Result<()> {
+    let topics = match topic {
+        Some(topic) => [topic.to_string()].into(),
+        None => admin
+            .list_topics()
+            .await
+            .map_err(explain)?
+            .iter()
+            .map(|it| it.name.to_string())
+            .collect(),
+    };
+    release_throttles(admin, topics).await.map_err(explain_move)
+}
+
 /// Gives each partition of a topic `replicas` replicas, and waits until they are in sync.
 ///
 /// # Errors
@@ -80,7 +116,9 @@ pub async fn resize(
         return Ok(());
     }
     let again = format!("klog topics alter {topic} -r {replicas}");
-    let command = MoveCommand { dry_run, format, throttle: None, shows_progress: false, again };
+    let undo = format!("klog cluster move {topic} --cancel");
+    let command =
+        MoveCommand { dry_run, format, throttle: None, shows_progress: false, again, undo };
     command.carry_out(admin, &plan).await
 }
 
@@ -164,9 +202,9 @@ impl Drop for MoveDisplay<'_> {
     fn drop(&mut self) {
         if let Some(progress) = &self.waiting {
             progress.finish();
-            let again = &self.command.again;
+            let MoveCommand { again, undo, .. } = self.command;
             message(format!(
-                "the cluster goes on moving the partitions: `{again}` waits again, --cancel of `move` or `drain` undoes the move"
+                "the cluster goes on moving the partitions: `{again}` waits again, `{undo}` undoes the move"
             ));
         }
     }

@@ -97,6 +97,10 @@ fn hint(node: &NodeRow) -> String {
             "the node has stopped or hangs, or clients cannot reach its advertised.listeners".into()
         }
         State::DiskFailed => format!("the log of node {id} names the directory"),
+        State::DiskFull => "free some space, or delete topics: `klog cluster disks` shows the disks".into(),
+        State::SameAddress => {
+            "give each node an address of its own in advertised.listeners, not that of a load balancer".into()
+        }
         State::BucketFailed => format!("`klog doctor` and the log of node {id} have the cause"),
         State::Offline if node.is_only_controller() => {
             format!("start node {id} again, or `klog cluster quorum remove {id}` removes it")

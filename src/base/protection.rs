@@ -36,6 +36,14 @@ pub enum Protection {
     CommittedRecords,
     /// A share group's acknowledgement is stored before it is confirmed.
     ShareState,
+    /// The later one of two branches of a cluster stops.
+    Branches,
+    /// A fork moves producer ids and leader epochs beyond those of the old branch.
+    Counters,
+    /// A removed, replaced or doubled directory stays out of its cluster.
+    Retirement,
+    /// A new cluster serves only once it survives the loss of a voter.
+    FirstVoters,
 }
 
 impl Protection {

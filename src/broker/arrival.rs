@@ -2,57 +2,37 @@
 //! step, so an empty directory may be a new node or one that has lost its disk.
 //!
 //! - Beside other controllers, the node joins as soon as one of them belongs to a cluster. It founds
-//!   one only when all of them say that they are empty.
+//!   one only when all of them say that they are empty, and agree on the first one.
 //! - Without any, it listens first: the nodes of a cluster keep calling a controller that they miss.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
+use super::identity_error::IdentityError;
 use super::lobby::{Called, Lobby};
+use super::node_id;
 use super::quorum_membership::QuorumMembership;
 use super::waiting::Waiting;
-use klog_base::{Protection, TopicId, millis};
+use klog_base::{Protection, TopicId, host_port, millis};
 use klog_config::{BrokerConfig, Listener as Address};
 use klog_log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use klog_log::{MetaPropertiesFile, partition_of, read_meta_properties};
 use klog_net::{Listener, is_local_host};
 use klog_os::Os;
-use klog_quorum::{Arrival, Heard, has_no_metadata, is_rejoining, metadata_partition, survey};
+use klog_quorum::{
+    Arrival, Heard, NodeFacts, Surveyed, has_no_metadata, is_rejoining, metadata_partition, survey,
+};
 use klog_server::SaslListeners;
 
 /// The pause between two questions to the other controllers grows by the first value, up to the second.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+pub(super) const PAUSES: (Duration, Duration) =
+    (Duration::from_millis(20), Duration::from_millis(500));
 /// A quorum that has a majority elects a leader within so many of its fetch timeouts.
 const ELECTION: u32 = 5;
-
-/// The reason why a node does not take its place in a cluster.
-#[derive(Debug, thiserror::Error)]
-pub enum IdentityError {
-    #[error(
-        "{folder} has no metadata, but node {by} of cluster {cluster_id} takes this address for one of its controllers", folder = folder.display()
-    )]
-    Called { folder: PathBuf, by: i32, cluster_id: String },
-    #[error(
-        "controller.quorum.bootstrap.servers names another controller, {0}, but this node has no open listener for controllers"
-    )]
-    NoListener(String),
-    #[error(
-        "{folder} belongs to cluster {own}, but the node at {address} to another cluster, {other}", folder = folder.display()
-    )]
-    OtherCluster { folder: PathBuf, own: String, address: String, other: String },
-    #[error(
-        "the controllers do not know {partitions} of the partitions in {folder}: they have lost their metadata", folder = folder.display()
-    )]
-    Unknown {
-        folder: PathBuf,
-        partitions: usize,
-        /// The file that shows the loss, if the controllers know this node.
-        memory: Option<PathBuf>,
-    },
-}
 
 /// The directories of a controller without metadata.
 struct Blank {
@@ -114,8 +94,8 @@ enum Part {
 }
 
 impl QuorumMembership {
-    /// Finds out how this node comes to its quorum. Returns the id of the cluster, if others have
-    /// told it. Changes no file.
+    /// Finds out how this node comes to its quorum, and the id of the cluster, if others tell it.
+    /// Changes no file.
     ///
     /// # Errors
     /// The node would found a second cluster beside one that exists.
@@ -125,18 +105,18 @@ impl QuorumMembership {
         os: &Os,
         listeners: (&[Arc<Listener>], &SaslListeners),
         waiting: &Waiting,
-    ) -> Result<Option<String>, IdentityError> {
+    ) -> Result<(), IdentityError> {
         if self.endpoint.is_none() && config.quorum.servers.is_empty() {
-            return Ok(None);
+            return Ok(());
         }
-        let Some(blank) = Blank::find(config, os, self.has_others()) else { return Ok(None) };
+        let Some(blank) = Blank::find(config, os, self.has_others()) else { return Ok(()) };
         if self.endpoint.is_none() {
-            return require_no_other(config).await.map(|()| None);
+            return require_no_other(config).await;
         }
         let timeout = millis(config.quorum.fetch_ms);
         // A leader gives up after this time without a majority.
         let outdated_at = Instant::now() + timeout * 3 / 2;
-        let mut lobby = Lobby::open(config, os, listeners, blank.says());
+        let mut lobby = Lobby::open(config, os, listeners, blank.says(), waiting_facts(config));
         let (arrival, cluster_id) = match self.has_others() {
             true => self.ask_others(config, &blank, waiting).await,
             false if Protection::Listening.is_off() => (Arrival::Founds, None),
@@ -151,11 +131,12 @@ impl QuorumMembership {
         waiting.end();
         self.arrival = arrival;
         let draws = arrival == Arrival::Founds && self.has_others();
-        Ok(cluster_id.or_else(|| draws.then(|| TopicId(os.random_id()).to_string())))
+        self.cluster_id = cluster_id.or_else(|| draws.then(|| TopicId(os.random_id()).to_string()));
+        Ok(())
     }
 
     async fn ask_others(
-        &self,
+        &mut self,
         config: &BrokerConfig,
         blank: &Blank,
         waiting: &Waiting,
@@ -179,11 +160,23 @@ impl QuorumMembership {
         let (others, mut pause) = (self.addresses(), Duration::ZERO);
         loop {
             let answers = survey(&others, &self.connection).await;
-            let heard: Vec<&Heard> = answers.iter().map(|(_, heard)| heard).collect();
-            if let Some(decided) = decide(part, blank.cluster_id.as_deref(), &heard) {
-                return decided;
+            let heard: Vec<&Heard> = answers.iter().map(|answer| &answer.heard).collect();
+            let decided = decide(part, blank.cluster_id.as_deref(), &heard);
+            let joins = decided.as_ref().is_some_and(|(arrival, _)| *arrival == Arrival::Rejoins);
+            let conflict = match joins {
+                true => None,
+                false => disagreement(&waiting_facts(config), &answers).await,
+            };
+            match (decided, conflict) {
+                (_, Some(conflict)) => waiting.note_error(&conflict),
+                (Some(decided), None) => {
+                    if joins && config.quorum.has_id_by_place && blank.cluster_id.is_none() {
+                        self.node_id = node_id::choose(config, self, &answers).await;
+                    }
+                    return decided;
+                }
+                (None, None) => waiting.note(what, &answers, blank.cluster_id.as_deref()),
             }
-            waiting.note(what, &answers, blank.cluster_id.as_deref());
             pause = (pause + PAUSES.0).min(PAUSES.1);
             sleep(pause).await;
         }
@@ -220,25 +213,53 @@ impl QuorumMembership {
             }
         }
     }
+}
 
-    /// Refuses a node that is its own quorum if a configured controller belongs to another cluster.
-    ///
-    /// # Errors
-    /// `OtherCluster`.
-    pub async fn require_same_cluster(
-        &self,
-        config: &BrokerConfig,
-        own: &str,
-    ) -> Result<(), IdentityError> {
-        for (address, heard) in survey(&self.addresses(), &self.connection).await {
-            if let Heard::Member(other) = heard
-                && other != own
-            {
-                let (folder, own) = (config.metadata_dir().into(), own.to_owned());
-                return Err(IdentityError::OtherCluster { folder, own, address, other });
+/// A node's description of itself while it waits for others.
+pub(super) fn waiting_facts(config: &BrokerConfig) -> NodeFacts {
+    let servers = config.quorum.servers.iter().map(|(host, port)| host_port(host, port));
+    NodeFacts {
+        node: config.node_id,
+        waits: true,
+        servers: servers.collect(),
+        ..Default::default()
+    }
+}
+
+/// The reason why these empty controllers could found several clusters, or one with an id twice.
+async fn disagreement(own: &NodeFacts, answers: &[Surveyed]) -> Option<String> {
+    if Protection::Founding.is_off() {
+        return None;
+    }
+    let mut seen = vec![("this node", own)];
+    for answer in answers.iter().filter(|answer| matches!(answer.heard, Heard::Empty(_))) {
+        let Some(facts) = answer.facts.as_ref().filter(|facts| facts.waits) else { continue };
+        let twin = seen.iter().find(|(_, other)| other.node == facts.node);
+        let (whose, other) = match (twin, own.servers.first().zip(facts.servers.first())) {
+            (Some(twin), _) => *twin,
+            (None, Some((one, other))) if !is_same_server(one, other).await => seen[0],
+            (None, _) => {
+                seen.push((&answer.address, facts));
+                continue;
             }
-        }
-        Ok(())
+        };
+        let describe = |it: &NodeFacts| format!("node {} of [{}]", it.node, it.servers.join(", "));
+        return Some(format!(
+            "no cluster is founded, because the nodes differ in their lists or share an id: {whose} is {}, and {} is {}. Give all nodes the same --peers, in the same order",
+            describe(other),
+            answer.address,
+            describe(facts)
+        ));
+    }
+    None
+}
+
+/// Two lists may have the name and the address of one server.
+async fn is_same_server(one: &str, other: &str) -> bool {
+    let resolve = async |server| Vec::from_iter(lookup_host(server).await.into_iter().flatten());
+    one == other || {
+        let (one, other) = (resolve(one).await, resolve(other).await);
+        one.iter().any(|address| other.contains(address))
     }
 }
 

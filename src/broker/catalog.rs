@@ -53,7 +53,7 @@ pub fn prepare(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
 }
 
 pub fn start(node: &Arc<Node>) {
-    let Some(tiering) = &node.tiering else { return };
+    let Some(tiering) = node.tiering.as_ref().filter(|it| !it.only_reads) else { return };
     let catalog = Catalog {
         node: node.clone(),
         tiering: tiering.clone(),

@@ -2,18 +2,24 @@
 //! parts of each role, listens and serves; [`Broker::shutdown`] stops cleanly. The node's metrics and
 //! its periodic work are here too.
 
+mod admission;
 mod arrival;
 mod background;
+mod branches;
 mod catalog;
+mod copies;
+mod identity_error;
 mod lobby;
 mod log_dirs;
 mod metrics;
+mod node_id;
 mod own_broker;
 #[cfg(feature = "zookeeper")]
 mod projection;
 mod quorum_membership;
 #[cfg(feature = "schemas")]
 mod registry;
+mod retirement;
 mod roles;
 mod sockets;
 mod start;
@@ -23,7 +29,7 @@ mod stored_configs;
 mod takeover;
 mod waiting;
 
-pub use self::arrival::IdentityError;
+pub use self::identity_error::IdentityError;
 pub use self::metrics::{TokenError, check_token as check_metrics_token};
 pub use self::start::Broker;
 pub use self::start_error::StartError;

@@ -1,5 +1,5 @@
-//! Serves the listener of a controller that has no metadata and belongs to no cluster yet. It tells
-//! others that it is empty, and notices when the nodes of a cluster call it.
+//! Serves the listener of a controller that takes no part in a quorum yet. It tells others whether it
+//! is empty, and notices when the nodes of a cluster call it.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -15,7 +15,7 @@ use klog_config::BrokerConfig;
 use klog_net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
 use klog_node::{Authorizer, Served};
 use klog_os::{Chunk, Os};
-use klog_quorum::{CONTROLLERS, Heard};
+use klog_quorum::{CONTROLLERS, Heard, NodeFacts};
 use klog_raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};
 use klog_server::reply::frame;
 use klog_server::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslListeners, Session};
@@ -24,7 +24,7 @@ use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;
 use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 use klog_wire::fetch::FetchRequest;
 use klog_wire::vote::VoteRequest;
-use klog_wire::{Request, RequestHeader, UnknownTags, decode_client_id};
+use klog_wire::{Request, RequestHeader, decode_client_id};
 
 /// The requests that count here are small.
 const MAX_BYTES: usize = 64 << 10;
@@ -54,6 +54,7 @@ struct Shared {
     authorizer: Option<Authorizer>,
     /// The answer to other controllers.
     says: Heard,
+    facts: NodeFacts,
     calls: mpsc::Sender<Called>,
     memory: MemoryPool,
 }
@@ -64,6 +65,7 @@ impl Lobby {
         os: &Os,
         (listeners, sasl): (&[Arc<Listener>], &SaslListeners),
         says: Heard,
+        facts: NodeFacts,
     ) -> Lobby {
         let (sender, calls) = mpsc::channel(CALLS);
         let shared = Arc::new(Shared {
@@ -72,6 +74,7 @@ impl Lobby {
             sasl: sasl.clone(),
             authorizer: Authorizer::new(config),
             says,
+            facts,
             calls: sender,
             memory: MemoryPool::new(None),
         });
@@ -178,7 +181,7 @@ impl Shared {
             cluster_id: self.says.cluster_id().unwrap_or_default().into(),
             controller_id: -1,
             error_message: None,
-            unknown_tags: UnknownTags::klog_flag(matches!(self.says, Heard::Empty(_))),
+            unknown_tags: self.facts.tags(matches!(self.says, Heard::Empty(_))),
             ..Default::default()
         }
     }

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::arrival::IdentityError;
+use super::identity_error::IdentityError;
 use super::quorum_membership::QuorumMembership;
 use super::start_error::StartError;
 use super::takeover;
@@ -15,7 +15,8 @@ use klog_log::{FileCache, LogDir, LogDirError, MetaProperties};
 use klog_os::Os;
 use klog_partition::SYNC_WHOLE_DIR_AT;
 use klog_quorum::{
-    ControllerStore, Memory, MetadataStore, StartError as MetadataError, metadata_partition,
+    ControllerStore, Memory, MetadataStore, StartError as MetadataError, copy_of,
+    metadata_partition,
 };
 use klog_zookeeper::OldCluster;
 
@@ -148,7 +149,10 @@ fn identify(
     is_alone: bool,
 ) -> Result<(String, Vec<TopicId>), StartError> {
     let node = BrokerId::from_wire(config.node_id).unwrap_or_default();
-    let of_others = known.iter().find_map(|(_, found)| Some(found.as_ref()?.cluster_id.clone()));
+    // The other directories of a copy still have the id of the original cluster.
+    let original = copy_of(&*os.disk, config.metadata_dir());
+    let ids = known.iter().filter_map(|(_, found)| Some(found.as_ref()?.cluster_id.clone()));
+    let of_others = ids.min_by_key(|id| Some(id) == original.as_ref());
     let cluster_id = joined.map(str::to_owned).or(of_others);
     let cluster_id = cluster_id.unwrap_or_else(|| TopicId(os.random_id()).to_string());
     let mut ids = Vec::with_capacity(known.len());
@@ -166,6 +170,17 @@ fn identify(
                     unwritten
                         .push((dir, MetaProperties { directory_id: Some(id), ..found.clone() }));
                 }
+                ids.push(id);
+            }
+            Some(found)
+                if Some(&found.cluster_id) == original.as_ref() && found.node_id == node =>
+            {
+                let id = found.directory_id.unwrap_or_else(|| TopicId(os.random_id()));
+                let cluster_id = cluster_id.clone();
+                unwritten.push((
+                    dir,
+                    MetaProperties { cluster_id, node_id: node, directory_id: Some(id) },
+                ));
                 ids.push(id);
             }
             Some(found) => {
@@ -203,7 +218,7 @@ fn identify(
 
 /// Refuses controllers that have the cluster's id, but not its metadata, if they would set partitions of
 /// this broker aside: all of them, while they have never heard of its directories, or any, while their
-/// log is shorter than this broker has seen it.
+/// log is shorter than this broker has seen it. Returns whether they were rolled back, and do not know.
 ///
 /// # Errors
 /// `Identity`. The directories keep their marks of a clean stop.
@@ -212,15 +227,16 @@ pub fn require_known(
     os: &Os,
     node: i32,
     metadata: &dyn MetadataStore,
-) -> Result<(), StartError> {
-    let (image, Some(first)) = (metadata.image(), opened.dirs.first()) else { return Ok(()) };
+) -> Result<bool, StartError> {
+    let (image, Some(first)) = (metadata.image(), opened.dirs.first()) else { return Ok(false) };
     let is_own = |id: &TopicId| opened.dir_ids.contains(id);
     let knows_dirs = image
         .broker(node)
         .is_some_and(|it| it.log_dirs.is_empty() || it.log_dirs.iter().any(is_own));
-    let is_behind = Memory::read(os.disk.clone(), first.folder())?.committed() > metadata.applied();
+    let memory = Memory::read(os.disk.clone(), first.folder())?;
+    let is_behind = memory.is_ahead_of(&image, metadata.applied());
     if knows_dirs && !is_behind {
-        return Ok(());
+        return Ok(false);
     }
     let (mut holder, mut partitions, mut knows_any) = (None, 0, false);
     for dir in &opened.dirs {
@@ -231,7 +247,9 @@ pub fn require_known(
             }
         }
     }
-    let Some(holder) = holder.filter(|_| is_behind || !knows_any) else { return Ok(()) };
+    let Some(holder) = holder.filter(|_| is_behind || !knows_any) else {
+        return Ok(memory.shows_rollback(&image, metadata.applied()));
+    };
     opened.dirs.iter().for_each(|dir| dir.restore_clean_shutdown());
     let memory = knows_dirs.then(|| first.folder().join(METADATA_COMMITTED));
     Err(IdentityError::Unknown { folder: holder.folder().into(), partitions, memory }.into())

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use klog_base::{BrokerId, TopicId};
+use klog_base::{BrokerId, TopicId, host_port};
 use klog_config::{BrokerConfig, Listener};
 use klog_meta::records::nodes::BrokerEndpoint;
 use klog_net::{ConnectionSettings, is_local_host};
@@ -19,6 +19,10 @@ pub struct QuorumMembership {
     /// Whether the first bootstrap server is this node.
     pub(super) is_listed_first: bool,
     pub(super) arrival: Arrival,
+    /// The id of the cluster, if other nodes have told it or are to learn it.
+    pub(super) cluster_id: Option<String>,
+    /// This node's id in that cluster, if the configuration has another one.
+    pub(super) node_id: Option<i32>,
     /// Whether only the call of a leader has told this node of its quorum.
     was_called: bool,
 }
@@ -67,6 +71,11 @@ impl QuorumMembership {
         !self.has_others() || self.arrival == Arrival::Founds
     }
 
+    /// [`Self::endpoint`] as `host:port`.
+    pub fn own_address(&self) -> Option<String> {
+        self.endpoint.as_ref().map(|own| host_port(&own.host, own.port))
+    }
+
     /// The other controllers, as `host:port`.
     pub fn addresses(&self) -> Vec<String> {
         let address = |(host, port): &(String, u16)| Listener::plaintext(host, *port).address();
@@ -90,6 +99,7 @@ impl QuorumMembership {
         quorum.auto_join |= self.was_called;
         QuorumSettings {
             arrival: self.arrival,
+            awaits_admission: true,
             probes_machines: config.is_default("controller.quorum.fetch.timeout.ms"),
             node: BrokerId::from_wire(config.node_id).unwrap_or_default(),
             directory_id,

@@ -3,20 +3,25 @@
 
 use std::sync::Arc;
 
+use super::branches::Branch;
+use super::copies;
 use super::log_dirs::{self, OpenedDirs};
 use super::own_broker::register_own;
 use super::quorum_membership::QuorumMembership;
+use super::retirement::{require_member, retire};
 use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::takeover;
 use super::waiting::Waiting;
-use klog_base::with_causes;
-use klog_cluster::{self as cluster, Registered, last_broker_epoch, new_incarnation, observe};
+use klog_base::{Protection, with_causes};
+use klog_cluster::{
+    self as cluster, RegisterError, Registered, last_broker_epoch, new_incarnation, observe,
+};
 use klog_config::{BrokerConfig, ClusterConfig, Topology};
 use klog_log::LogDir;
 use klog_os::Os;
 use klog_partition::HighWatermarks;
-use klog_quorum::{ControllerStore, MetadataStore};
+use klog_quorum::{ControllerLink, ControllerStore, MetadataStore};
 use klog_server::{NodeLinks, SaslListeners, endpoints};
 
 /// The broker epoch before the registration.
@@ -49,36 +54,49 @@ impl Starting<'_> {
         let controllers = (&*cluster.controllers, &links.controllers);
         let observed = observe(config, os, cluster, links);
         let observer = waiting.for_controllers((NO_LEADER, None), controllers, observed).await?;
+        copies::settle_broker(config, os, observer.cluster_id(), controllers).await?;
         let (shared, id) = ((config.clone(), os.clone()), observer.cluster_id().to_owned());
         let dirs =
             blocking(move || log_dirs::open(&shared.0, &shared.1, Some(&id), None, None)).await?;
-        log_dirs::require_known(&dirs, os, config.node_id, &*observer)?;
-        let opened = self.unregistered(dirs, observer.clone());
+        let has_seen_more = log_dirs::require_known(&dirs, os, config.node_id, &*observer)?;
+        let mut opened = self.unregistered(dirs, observer.clone());
+        opened.broker.has_seen_more = has_seen_more;
+        require_member(config, os, &observer.image(), &opened.broker)?;
+        let registered = register(config, os, &*observer, observer.controller(), &opened.broker);
         let broker_epoch =
-            cluster::register(config, &*observer, observer.controller(), &opened.broker).await?;
+            waiting.for_controllers((NO_LEADER, None), controllers, registered).await?;
         Ok(Opened { broker_epoch, ..opened })
+    }
+
+    /// Finds a controller's place in its quorum, before it opens a directory.
+    pub async fn arrive(&self, sasl: &SaslListeners) -> Result<QuorumMembership, StartError> {
+        let Starting { config, os, sockets, links, waiting } = *self;
+        let bound = sockets.controllers.first().and_then(|it| it.local_addr().ok());
+        let mut place = QuorumMembership::find(config, bound, links).await;
+        place.settle_copy(config, os, (&sockets.controllers, sasl), waiting).await?;
+        place.arrive(config, os, (&sockets.controllers, sasl), waiting).await?;
+        Ok(place)
     }
 
     /// The broker stays unregistered unless this controller leads at once: the quorum needs the
     /// controller first.
-    pub async fn open_as_controller(&self, sasl: &SaslListeners) -> Result<Opened, StartError> {
-        let Starting { config, os, sockets, links, waiting } = *self;
-        let bound = sockets.controllers.first().and_then(|it| it.local_addr().ok());
-        let mut place = QuorumMembership::find(config, bound, links).await;
-        let joined = place.arrive(config, os, (&sockets.controllers, sasl), waiting).await?;
+    pub async fn open_as_controller(&self, place: QuorumMembership) -> Result<Opened, StartError> {
+        let Starting { config, os, .. } = *self;
         let old = match place.has_others() {
             true => None,
             false => takeover::require_stopped(takeover::find(config, os).await?)?,
         };
         let mut dirs = blocking({
             let (config, os, place) = (config.clone(), os.clone(), place.clone());
-            move || log_dirs::open(&config, &os, joined.as_deref(), Some(&place), old)
+            move || log_dirs::open(&config, &os, place.cluster_id.as_deref(), Some(&place), old)
         })
         .await?;
         let store = Arc::new(dirs.store.take().expect("a controller has its own store"));
         let leads = store.active_epoch().is_some();
         if leads {
-            place.require_same_cluster(config, &dirs.cluster_id).await?;
+            let refused = Branch::new(config, &place, &store).require_no_other().await;
+            refused
+                .inspect_err(|_| dirs.dirs.iter().for_each(|dir| dir.restore_clean_shutdown()))?;
         }
         let mut opened = self.unregistered(dirs, store.clone());
         if leads && config.topology() != Topology::ControllerOnly {
@@ -101,6 +119,7 @@ impl Starting<'_> {
             incarnation: new_incarnation(self.config, os),
             previous_epoch: if is_whole { last_broker_epoch(os, dirs) } else { UNREGISTERED },
             was_killed: dirs.iter().any(|dir| dir.was_killed()),
+            has_seen_more: false,
         };
         // The mark of a clean stop is gone, and this process may be stopped while it waits.
         if is_in_cluster && !broker.was_killed {
@@ -114,6 +133,25 @@ impl Starting<'_> {
             broker,
             broker_epoch: UNREGISTERED,
         }
+    }
+}
+
+/// Registers the broker with the active controller, and returns its broker epoch.
+///
+/// # Errors
+/// The controller refuses it. A node that runs twice is retired.
+pub async fn register(
+    config: &BrokerConfig,
+    os: &Os,
+    store: &dyn MetadataStore,
+    controller: &ControllerLink,
+    broker: &Registered,
+) -> Result<i64, StartError> {
+    match cluster::register(config, store, controller, broker).await {
+        Err(twin @ RegisterError::Twin(_)) if !Protection::Retirement.is_off() => {
+            Err(retire(config, os, twin.to_string()).into())
+        }
+        registered => Ok(registered?),
     }
 }
 

@@ -1,34 +1,31 @@
 //! Starts the broker.
 
-use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
+use super::admission::Admission;
+use super::branches::Branch;
+use super::identity_error::IdentityError;
 use super::log_dirs::OpenedDirs;
 use super::metrics::Metrics;
-use super::quorum_membership::QuorumMembership;
-use super::roles::{NO_LEADER, Opened, Starting, UNREGISTERED, blocking, note_registration};
+use super::roles::{Opened, Starting, UNREGISTERED, blocking, note_registration};
 use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
-use super::{background, catalog, stored_configs, takeover};
+use super::{background, catalog, retirement, stored_configs, takeover};
 use klog_cluster::{self as cluster, Cluster, Registered};
-use klog_config::{BrokerConfig, Listener as Address, Topology};
+use klog_config::{BrokerConfig, Topology};
 use klog_controller::Controller;
 use klog_coordinator::CoordinatorTopic;
-use klog_meta::METADATA_VERSION_FEATURE;
 use klog_net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 use klog_node::Node;
 use klog_os::{Os, Tasks};
-use klog_partition::{Partitions, Replication, Storage, Tiering, dir_moves};
-use klog_quorum::{ControllerStore, MetadataStore};
+use klog_partition::{FolderOwner, Partitions, Replication, Storage, Tiering, dir_moves};
+use klog_quorum::{ControllerStore, copy_of};
 use klog_server::{Loggers, NodeLinks, Server, sasl_listeners};
-
-const NO_LEADER_TO_COPY: &str =
-    "waiting for an active controller; this node does not vote before it has copied the metadata";
 
 /// A running broker.
 #[derive(Debug)]
@@ -38,6 +35,7 @@ pub struct Broker {
     pub(super) store: Option<Arc<ControllerStore>>,
     pub(super) addresses: Vec<SocketAddr>,
     pub(super) metrics: Option<Metrics>,
+    expelled: watch::Sender<Option<IdentityError>>,
 }
 
 impl Broker {
@@ -56,22 +54,26 @@ impl Broker {
         let bucket = catalog::open_bucket(&config)?;
         fit_descriptor_limit(&mut config);
         takeover::adopt_id(&mut config, &os);
-        let (config, tasks) = (Arc::new(config), Tasks::default());
+        retirement::require_active(&config, &os)?;
+        let (mut config, tasks) = (Arc::new(config), Tasks::default());
         let sockets = Sockets::bind(&config, &os).await?;
         let waiting = Arc::new(Waiting::new());
         let metrics = Metrics::start(&config, &os, &sockets.secured, &waiting).await?;
         #[cfg(feature = "schemas")]
         let registry = super::registry::bind(&config).await?;
-        let starting = Starting {
-            config: &config,
-            os: &os,
-            sockets: &sockets,
-            links: &links,
-            waiting: &waiting,
-        };
-        let mut opened = match &config.cluster {
-            Some(cluster) => starting.open_as_broker(cluster).await?,
-            None => starting.open_as_controller(&sasl).await?,
+        let mut opened = {
+            let (os, sockets, links, waiting) = (&os, &sockets, &links, &*waiting);
+            let starting = Starting { config: &config.clone(), os, sockets, links, waiting };
+            match &starting.config.cluster {
+                Some(cluster) => starting.open_as_broker(cluster).await?,
+                None => {
+                    let place = starting.arrive(&sasl).await?;
+                    if let Some(id) = place.node_id {
+                        Arc::make_mut(&mut config).node_id = id;
+                    }
+                    Starting { config: &config, ..starting }.open_as_controller(place).await?
+                }
+            }
         };
         let own = opened.controller.take();
         let controller = own.as_ref().and_then(|(store, place)| {
@@ -98,7 +100,10 @@ impl Broker {
         let partitions = partitions.inspect_err(|_| tasks.stop())?.repaired_by(damaged_segments);
         let partitions = Arc::new(partitions.with_bucket(bucket.is_some()));
         let tiering = bucket.map(|bucket| {
-            Tiering::new((&config, &os, &tasks), &bucket, &cluster_id, partitions.clone())
+            let original = copy_of(&*os.disk, config.metadata_dir());
+            let owner =
+                original.as_deref().map_or(FolderOwner::Own(&cluster_id), FolderOwner::Original);
+            Tiering::new((&config, &os, &tasks), &bucket, owner, partitions.clone())
         });
         let tiering =
             tiering.transpose().map_err(StartError::Threads).inspect_err(|_| tasks.stop())?;
@@ -128,14 +133,26 @@ impl Broker {
         let node =
             Node::new(storage, server, klog_api::APIS, (cluster, controller), cluster_id, loggers);
         let (store, place) = own.unzip();
-        let this = Broker { node: node.clone(), store, addresses, metrics };
+        let expelled = watch::Sender::new(None);
+        let this = Broker { node: node.clone(), store, addresses, metrics, expelled };
         node.server.apply_limits();
         on_metadata(&node, |node| async move { node.server.apply_limits() });
         // The broker of this node reaches its own controller here too.
         controllers.into_iter().for_each(|listener| node.serve(listener));
-        if let Some(place) = place.filter(|_| broker_epoch == UNREGISTERED) {
-            this.join(&broker, &place, &waiting).await.inspect_err(|_| this.abandon())?;
+        let admission = this.store.as_ref().zip(place.as_ref());
+        let admission = admission.map(|(store, place)| Admission {
+            node: &node,
+            store,
+            place,
+            waiting: &waiting,
+        });
+        if let Some(admission) = &admission {
+            let leads = admission.store.active_epoch().is_some();
+            let must_ask = broker_epoch == UNREGISTERED && (node.cluster.is_some() || !leads);
+            let joined = this.join(admission, must_ask.then_some(&broker)).await;
+            joined.inspect_err(|_| this.abandon())?;
         }
+        retirement::note_member(&node.config, &node.os);
         stored_configs::check_protections(&node).inspect_err(|_| this.abandon())?;
         catalog::prepare(&node.config, &node.image()).inspect_err(|_| this.abandon())?;
         open_partitions(&node).await;
@@ -145,6 +162,9 @@ impl Broker {
             note_registration(&node.os, node.partitions.dirs(), cluster.broker_epoch(), true);
             on_metadata(&node, |node| async move { node.apply_metadata().await });
             cluster.serve().await;
+        }
+        if let Some(admission) = admission.filter(|_| node.cluster.is_some()) {
+            admission.until_first_voters().await;
         }
         // Not before: Metadata lists no fenced broker, and librdkafka never recovers from an empty list.
         clients.into_iter().for_each(|listener| node.serve(listener));
@@ -158,34 +178,27 @@ impl Broker {
         Ok(this)
     }
 
-    /// Registers this node's broker once the quorum has a leader.
+    /// Lets a controller into its cluster, and watches for another branch of it.
     async fn join(
         &self,
-        broker: &Registered,
-        place: &QuorumMembership,
-        waiting: &Waiting,
+        admission: &Admission<'_>,
+        broker: Option<&Registered>,
     ) -> Result<(), StartError> {
-        let (Some(cluster), Some(store)) = (&self.node.cluster, &self.store) else { return Ok(()) };
-        let config = &self.node.config;
-        let register = async {
-            let mut changes = store.changes();
-            // Without these records, the controller has not begun its work yet.
-            while !store.image().features().contains_key(METADATA_VERSION_FEATURE) {
-                if changes.changed().await.is_err() {
-                    break;
-                }
-            }
-            cluster::register(config, &**store, cluster.controller(), broker).await
-        };
-        let quorum = store.describe().await.unwrap_or_default();
-        let voters = quorum.nodes.iter().filter(|(id, _)| *id != config.node_id);
-        let listeners = voters.filter_map(|(_, listeners)| listeners.first());
-        let voters = listeners.map(|(_, host, port)| Address::plaintext(host, *port).address());
-        let others: BTreeSet<String> = voters.chain(place.addresses()).collect();
-        let others = Vec::from_iter(others);
-        let what = if quorum.is_rejoining { NO_LEADER_TO_COPY } else { NO_LEADER };
-        let (why, whom) = ((what, Some(&*broker.cluster_id)), (&*others, &place.connection));
-        cluster.registered(waiting.for_controllers(why, whom, register).await?);
+        let Admission { node, store, place, .. } = *admission;
+        let branch = Branch::new(&node.config, place, store);
+        match broker {
+            Some(unregistered) => admission.join(unregistered).await?,
+            None => branch.require_first().await?,
+        }
+        store.admit();
+        let expelled = self.expelled.clone();
+        if place.endpoint.is_some() {
+            node.tasks.spawn(async move {
+                let error = branch.until_outlived().await;
+                tracing::error!("{error}");
+                expelled.send_replace(Some(error));
+            });
+        }
         Ok(())
     }
 
@@ -204,6 +217,22 @@ impl Broker {
     /// The address that serves metrics, if one is configured.
     pub fn metrics_addr(&self) -> Option<SocketAddr> {
         self.metrics.as_ref().map(Metrics::address)
+    }
+
+    /// The node's id. A node of `--peers` may learn it from its cluster.
+    pub fn node_id(&self) -> i32 {
+        self.node.config.node_id
+    }
+
+    /// Waits until the node has to stop, because an earlier branch of its cluster still runs.
+    pub async fn expelled(&self) -> StartError {
+        let mut expelled = self.expelled.subscribe();
+        loop {
+            if let Some(error) = expelled.borrow_and_update().clone() {
+                return error.into();
+            }
+            let _ = expelled.changed().await; // the sender lives as long as self
+        }
     }
 
     /// Waits until the broker cannot serve its cluster any more, because all its log directories have

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::arrival::IdentityError;
+use super::identity_error::IdentityError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
 use klog_cluster::RegisterError;
@@ -10,7 +10,7 @@ use klog_config::{ConfigError, IgnoredProtections};
 use klog_log::file_names::META_PROPERTIES;
 use klog_log::{LogDirError, MetaProperties, StorageError};
 use klog_net::BindError;
-use klog_quorum::{StartError as MetadataError, SubmitError};
+use klog_quorum::{StartError as MetadataError, SubmitError, SurvivorError};
 use klog_server::ListenerTlsError;
 
 /// The reason why a broker does not start.
@@ -58,6 +58,8 @@ pub enum StartError {
     /// The node would found a second cluster, or lose its data to one.
     #[error(transparent)]
     Identity(#[from] IdentityError),
+    #[error("cannot join the copy of this node's cluster")]
+    Copy(#[from] SurvivorError),
     /// The cluster of a Kafka with ZooKeeper cannot be taken over.
     #[error("cannot take over the Kafka cluster in zookeeper.connect")]
     Takeover(#[from] TakeoverError),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use klog_net::ConnectionSettings;
-use klog_quorum::{Heard, survey};
+use klog_quorum::{Heard, Surveyed, survey};
 
 /// Nodes that start together find each other within this time.
 const QUIET: Duration = Duration::from_secs(2);
@@ -32,25 +32,35 @@ impl Waiting {
 
     /// Notes the reason, with the answers of the other controllers. `cluster` is this node's id of its
     /// cluster, if it has one.
-    pub fn note(&self, what: &str, answers: &[(String, Heard)], cluster: Option<&str>) {
+    pub fn note(&self, what: &str, answers: &[Surveyed], cluster: Option<&str>) {
         let foreign = |heard: &Heard| {
             let (own, other) = cluster.zip(heard.cluster_id())?;
             (own != other).then(|| format!("belongs to another cluster, {other}, not to {own}"))
         };
-        let told = answers.iter().map(|(address, heard)| match (foreign(heard), heard) {
-            (Some(foreign), _) => format!("{address} {foreign}"),
-            (None, Heard::Member(_)) => format!("{address} answers"),
-            (None, Heard::Empty(_)) => format!("{address} is empty"),
-            (None, Heard::Nothing(why)) => format!("{address}: {why}"),
-        });
+        let told =
+            answers.iter().map(|Surveyed { address, heard, .. }| match (foreign(heard), heard) {
+                (Some(foreign), _) => format!("{address} {foreign}"),
+                (None, Heard::Member(_)) => format!("{address} answers"),
+                (None, Heard::Empty(_)) => format!("{address} is empty"),
+                (None, Heard::Nothing(why)) => format!("{address}: {why}"),
+            });
         let reason = std::iter::once(what.to_owned()).chain(told).collect::<Vec<_>>().join("; ");
+        self.log(reason, answers.iter().any(|answer| foreign(&answer.heard).is_some()));
+    }
+
+    /// Notes a reason that only an operator can remove.
+    pub fn note_error(&self, reason: &str) {
+        self.log(reason.to_owned(), true);
+    }
+
+    fn log(&self, reason: String, is_error: bool) {
         *self.reason.lock() = Some(reason.clone());
         let mut logged = self.logged.lock();
         let is_news = logged
             .as_ref()
             .is_none_or(|(last, at)| at.elapsed() >= if *last == reason { REPEAT } else { QUIET });
         if is_news && self.since.elapsed() >= QUIET {
-            match answers.iter().any(|(_, heard)| foreign(heard).is_some()) {
+            match is_error {
                 true => tracing::error!("{reason}"),
                 false => tracing::warn!("{reason}"),
             }

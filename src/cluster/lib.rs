@@ -213,7 +213,7 @@ impl Cluster {
         let dir = partitions.dirs().first().filter(|_| config.topology() == Topology::BrokerOnly);
         if let Some(mut memory) = dir.and_then(|it| Memory::read(os.disk.clone(), it.folder()).ok())
         {
-            memory.commit(store.applied());
+            memory.follow(&store.image(), store.applied());
         }
     }
 

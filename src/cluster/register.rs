@@ -13,6 +13,8 @@ use klog_wire::broker_registration::BrokerRegistrationRequest;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause between two attempts.
 const RETRY: Duration = Duration::from_millis(500);
+/// A busy controller may read a heartbeat so late that its sender has ended.
+const LATE: Duration = Duration::from_secs(1);
 
 /// Why the controllers did not accept this broker.
 #[derive(Debug, thiserror::Error)]
@@ -29,6 +31,9 @@ pub enum RegisterError {
     /// Another process has registered with the same node id and is still running.
     #[error("another broker with node.id {0} is running")]
     Duplicate(i32),
+    /// That process has sent heartbeats while this one waited, so it is no earlier run of this node.
+    #[error("another broker with node.id {0} is running")]
+    Twin(i32),
     #[error(
         "no controller answered within {after:?} (initial.broker.registration.timeout.ms): {cause}"
     )]
@@ -47,6 +52,8 @@ pub struct Registered {
     pub previous_epoch: i64,
     /// Whether the directories look like those of a killed process, with all records in the page cache.
     pub was_killed: bool,
+    /// Whether this broker has seen metadata that the controllers lack.
+    pub has_seen_more: bool,
 }
 
 /// Registers the broker, and returns its broker epoch once the metadata of this node contain it.
@@ -87,12 +94,13 @@ async fn send(
         rack: config.rack.as_deref().map(Into::into),
         log_dirs: broker.log_dirs.clone(),
         previous_broker_epoch: broker.previous_epoch,
-        unknown_tags: UnknownTags::klog_flag(broker.was_killed),
+        unknown_tags: UnknownTags::klog_flag(broker.was_killed)
+            .with_klog_detail(broker.has_seen_more.then(Default::default)),
         ..Default::default()
     };
     let limit = millis(config.registration_timeout_ms);
     let begun = Instant::now();
-    let mut is_first = true;
+    let (mut is_first, mut refused_at) = (true, None);
     loop {
         let cause = match controller.call(&request, TIMEOUT).await {
             Ok(response) => match ErrorCode::from_wire(response.error_code) {
@@ -101,6 +109,12 @@ async fn send(
                     return Err(unsupported(&store.image()));
                 }
                 ErrorCode::DuplicateBrokerRegistration if begun.elapsed() < limit => {
+                    let waited = refused_at.get_or_insert_with(Instant::now).elapsed();
+                    let silence = response.unknown_tags.klog().and_then(|ms| ms.first_chunk());
+                    let silence = silence.map(|ms| Duration::from_millis(u64::from_be_bytes(*ms)));
+                    if silence.is_some_and(|silence| silence < waited.saturating_sub(LATE)) {
+                        return Err(RegisterError::Twin(config.node_id));
+                    }
                     if is_first {
                         tracing::warn!(
                             "waiting for the end of this broker's last session; or another node has this node.id"

@@ -41,6 +41,8 @@ filled_by_rows! {
         /// The node becomes a voter only together with another one, so that their number stays odd. No key
         /// sets it: `--join`, `--controller-listen` and `--peers` do.
         pub joins_in_pairs: bool,
+        /// `node.id` is only the node's place in `--peers`, so a cluster that exists may correct it.
+        pub has_id_by_place: bool,
         /// The ports of listeners for controllers that klog does not open.
         pub closed_ports: Vec<u16>,
         /// `controller.quorum.election.timeout.ms`.

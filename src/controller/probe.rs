@@ -39,6 +39,11 @@ impl Controller {
         self.heartbeat_connections.lock().contains_key(&broker)
     }
 
+    /// The time since this controller's last heartbeat of a broker.
+    pub fn silence_of(&self, broker: i32) -> Option<Duration> {
+        self.heard_at.lock().get(&broker).map(Instant::elapsed)
+    }
+
     /// A connection to this controller was closed.
     pub fn disconnected(self: &Arc<Controller>, connection: SocketAddr) {
         let mut connections = self.heartbeat_connections.lock();

@@ -133,7 +133,7 @@ async fn reach<'a>(
         attempt += 1;
         match find_cluster(address, links).await {
             Err(error) if is_absent(&error) && (waits || attempt < nodes.len()) => {
-                if waits && attempt <= nodes.len() {
+                if attempt <= nodes.len() && (waits || is_silent(&error)) {
                     tracing::warn!(
                         error = with_causes(&error),
                         "waiting for the cluster at {address}"
@@ -165,8 +165,13 @@ fn is_absent(error: &JoinError) -> bool {
     )
 }
 
+/// Whether the node runs, and has no active controller to ask.
+fn is_silent(error: &JoinError) -> bool {
+    matches!(error, JoinError::Connection(ConnectionError::TimedOut { .. }))
+}
+
 /// The ids of the node that has used a data directory.
-fn properties_in(data: &Path) -> Option<MetaProperties> {
+pub fn properties_in(data: &Path) -> Option<MetaProperties> {
     match read_meta_properties(&*Os::real().disk, data) {
         Ok(MetaPropertiesFile::Read(found) | MetaPropertiesFile::ZooKeeper(found)) => Some(found),
         _ => None,

@@ -14,7 +14,7 @@ pub use addresses::{
     NoControllerPort, broker_listeners, controller_address, own_listeners, with_default_port,
 };
 pub use error::JoiningError;
-pub use join::{Applicant, Reservation, join, provisional_settings};
+pub use join::{Applicant, Reservation, join, properties_in, provisional_settings};
 pub use peers::PeerList;
 
 /// Keys of a broker's configuration with their values. The last value of a key counts.

@@ -6,7 +6,7 @@ use klog_config::{Entry, Listener};
 use klog_net::is_local_host;
 
 use crate::Settings;
-use crate::addresses::{controller_address, listeners};
+use crate::addresses::{broker_listeners, controller_address, listeners};
 use crate::error::JoiningError;
 
 const PAUSE: Duration = Duration::from_secs(1);
@@ -33,6 +33,44 @@ impl PeerList<'_> {
         settings
     }
 
+    /// The listeners of a node that is not listed. It listens where it advertises, as a listed one does,
+    /// and without an address it has the port of the peers and a name like theirs.
+    ///
+    /// # Errors
+    /// An address is not valid.
+    pub async fn unlisted_listeners(&self) -> Result<Settings, JoiningError> {
+        let parse = |peer: &str| {
+            let invalid = |problem| JoiningError::InvalidPeer { peer: peer.into(), problem };
+            Listener::parse(peer).map_err(invalid)
+        };
+        let listen = self.listen.map(parse).transpose()?;
+        let own = match (self.advertise, listen) {
+            (Some(advertised), _) => parse(advertised)?,
+            (None, Some(listen)) if !["0.0.0.0", "::"].contains(&&*listen.host) => listen,
+            (None, listen) => {
+                let host = sibling_name(&host_name(), &self.hosts()).unwrap_or_else(host_name);
+                Listener::plaintext(&host, listen.unwrap_or(parse(&self.peers[0])?).port)
+            }
+        };
+        let mut settings = broker_listeners(Some(&self.listen_address(&own).await));
+        if self.listen != Some(&own.address()) {
+            settings.push(("advertised.listeners", format!("PLAINTEXT://{}", own.address())));
+        }
+        Ok(settings)
+    }
+
+    async fn listen_address(&self, own: &Listener) -> String {
+        match (self.listen, is_local_host(&own.host).await) {
+            (Some(listen), _) => listen.to_owned(),
+            (None, Some(true)) => own.address(),
+            (None, _) => format!("0.0.0.0:{}", own.port),
+        }
+    }
+
+    fn hosts(&self) -> Vec<String> {
+        self.peers.iter().filter_map(|peer| Some(Listener::parse(peer).ok()?.host)).collect()
+    }
+
     /// The settings of the peer at index `at`. `configured` are the operator's own settings.
     ///
     /// # Errors
@@ -51,11 +89,7 @@ impl PeerList<'_> {
         if configured.iter().all(|entry| entry.key != "listeners") {
             let own = Listener::parse(peer)
                 .map_err(|problem| JoiningError::InvalidPeer { peer: peer.clone(), problem })?;
-            let listen = match (self.listen, is_local_host(&own.host).await) {
-                (Some(listen), _) => listen.to_owned(),
-                (None, Some(true)) => peer.clone(),
-                (None, _) => format!("0.0.0.0:{}", own.port),
-            };
+            let listen = self.listen_address(&own).await;
             settings.extend(listeners(&listen, &controller_address(&listen)?));
             let advertised = format!("PLAINTEXT://{peer},CONTROLLER://{}", controllers[at]);
             settings.push(("advertised.listeners", advertised));
@@ -92,11 +126,8 @@ impl PeerList<'_> {
         if named.clone().any(|own| !own.starts_with("0.0.0.0:") && !own.starts_with("[::]:")) {
             return Ok(None);
         }
-        let hosts: Vec<String> =
-            peers.iter().filter_map(|peer| Some(Listener::parse(peer).ok()?.host)).collect();
-        let name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-        let has_name =
-            |host: &String| host == name.trim() || host.split('.').next() == Some(name.trim());
+        let (hosts, name) = (self.hosts(), host_name());
+        let has_name = |host: &String| *host == name || host.split('.').next() == Some(&name);
         let mut own: Vec<usize> = (0..hosts.len()).filter(|at| has_name(&hosts[*at])).collect();
         let mut has_warned = false;
         while own.is_empty() {
@@ -108,7 +139,8 @@ impl PeerList<'_> {
                     None => unknown.push(host.clone()),
                 }
             }
-            if !own.is_empty() || unknown.is_empty() {
+            // One more pod of a StatefulSet knows by its name that it is not listed.
+            if !own.is_empty() || unknown.is_empty() || sibling_name(&name, &hosts).is_some() {
                 break;
             }
             if self.only_checks {
@@ -127,5 +159,35 @@ impl PeerList<'_> {
             [at] => Ok(Some(at)),
             [first, ..] => Err(JoiningError::SeveralLocalPeers { first: peers[first].clone() }),
         }
+    }
+}
+
+fn host_name() -> String {
+    std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default().trim().to_owned()
+}
+
+/// The full name of the host `klog-3` beside peers like `klog-0.klog`. `None` unless the names differ
+/// only in their numbers.
+fn sibling_name(name: &str, hosts: &[String]) -> Option<String> {
+    let stem = |label: &str| label.trim_end_matches(|it: char| it.is_ascii_digit()).to_owned();
+    let first = hosts.first()?;
+    let (label, domain) = first.split_at(first.find('.').unwrap_or(first.len()));
+    let is_sibling = stem(name) == stem(label) && !["", name].contains(&&*stem(name));
+    is_sibling.then(|| format!("{name}{domain}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn further_pod_has_the_domain_of_the_listed_ones() {
+        let name = |own, peer: &str| sibling_name(own, &[peer.to_owned()]);
+        assert_eq!(name("klog-3", "klog-0.klog.svc").as_deref(), Some("klog-3.klog.svc"));
+        assert_eq!(name("node4", "node1").as_deref(), Some("node4"));
+        assert_eq!(
+            [name("other4", "node1"), name("7", "10.0.0.1"), name("a", "a1")],
+            [const { None }; 3]
+        );
     }
 }

@@ -74,6 +74,12 @@ pub const REGISTERED: &str = ".klog-registered";
 pub const METADATA_COMMITTED: &str = ".klog-committed";
 /// Present from the start of a controller with an empty metadata log until it has copied the log.
 pub const REJOINING: &str = ".klog-rejoining";
+/// Present once a node of `--peers` or `--join` has registered with this directory.
+pub const MEMBER: &str = ".klog-member";
+/// Keeps a directory out of its cluster, and has the reason.
+pub const RETIRED: &str = ".klog-retired";
+/// Has the id of the cluster that this directory's cluster is a copy of.
+pub const COPY_OF: &str = ".klog-copy-of";
 /// Space that klog frees when the disk is full.
 pub const SPACE_RESERVE: &str = ".klog-reserve";
 

@@ -178,7 +178,8 @@ impl Log {
     /// follower with other records of that epoch where to truncate.
     ///
     /// At offset 0 there is no previous epoch. The new one waits for its first record, so that
-    /// thousands of empty partitions need no sync.
+    /// thousands of empty partitions need no sync. It also waits on a full disk, so that the leader
+    /// serves reads.
     ///
     /// # Errors
     /// The epoch has not begun.
@@ -190,7 +191,13 @@ impl Log {
             self.epochs.file = FileState::Awaited;
             return Ok(());
         }
-        self.save_new_epochs(self.end)
+        match self.save_new_epochs(self.end) {
+            Err(error) if error.is_no_room() && !self.offline => {
+                self.epochs.note(epoch, self.end);
+                Ok(())
+            }
+            saved => saved,
+        }
     }
 
     /// Adds the epoch of a record that will be written at `start`. A new epoch is durable before

@@ -2,6 +2,7 @@
 //! protocol, from brokers and admin tools, and hold them unchanged.
 
 use super::command::Refused;
+use super::generation::Fork;
 use super::image::Image;
 use super::records::security::DelegationTokenRecord;
 use super::registrations::{self, BrokerChange, Joining};
@@ -43,6 +44,8 @@ pub enum ClusterCommand {
     Unregister {
         id: i32,
     },
+    /// Begins a generation, because a broker has seen metadata that the controllers lack.
+    Fork(Box<Fork>),
     /// Registers a controller.
     RegisterController(ControllerRegistrationRequest),
     UnregisterController {
@@ -112,6 +115,7 @@ impl ClusterCommand {
                 done(registrations::change(image, (*id, *epoch), change)?)
             }
             ClusterCommand::Unregister { id } => done(registrations::unregister(image, *id)?),
+            ClusterCommand::Fork(fork) => done(fork.records(image)),
             ClusterCommand::RegisterController(request) => {
                 done(vec![controllers::register(image, request)?.into()])
             }

@@ -7,8 +7,9 @@ use super::MetadataRecord;
 use super::command::{Refused, refuse};
 use super::image::{Image, Topic};
 use super::records::topics::PartitionRecord;
-use super::registrations::{default_dir, may_lead};
+use super::registrations::{LOST, default_dir, directory, is_active, may_lead};
 use super::transition::{Election, NO_LEADER, Rules, Transition, allows_unclean};
+use super::trash::TRASH_FEATURE;
 use klog_base::ErrorCode;
 use klog_wire::elect_leaders::{
     ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult,
@@ -91,7 +92,8 @@ fn elect(
     if !is_needed {
         return Err(ErrorCode::ElectionNotNeeded);
     }
-    hold(image, topic, partition, election).ok_or(match election {
+    let anew = || begin_anew(image, topic, partition).filter(|_| election == Election::Unclean);
+    hold(image, topic, partition, election).or_else(anew).ok_or(match election {
         Election::Preferred => ErrorCode::PreferredLeaderNotAvailable,
         Election::Unclean | Election::Online => ErrorCode::EligibleLeadersNotAvailable,
     })
@@ -107,6 +109,23 @@ fn hold(
     let rules = Rules::of(image, topic, &may_lead);
     let mut next = Transition::of(partition);
     next.election = election;
+    next.record(&rules, |id| default_dir(image, id)).map(MetadataRecord::from)
+}
+
+/// Elects a replica that has lost its log. A broker of klog then begins an empty one.
+fn begin_anew(image: &Image, topic: &Topic, partition: &PartitionRecord) -> Option<MetadataRecord> {
+    let waits = |id: &i32| {
+        let broker = image.broker(*id).filter(|broker| is_active(broker));
+        let is_klog =
+            broker.is_some_and(|it| it.features.iter().any(|it| it.name == TRASH_FEATURE));
+        is_klog && directory(partition, *id) == Some(LOST)
+    };
+    let chosen = partition.replicas.iter().copied().find(waits)?;
+    let may_lead = |id| id == chosen;
+    let mut next = Transition::of(partition);
+    next.election = Election::Unclean;
+    next.directories.insert(chosen, default_dir(image, chosen));
+    let rules = Rules::of(image, topic, &may_lead);
     next.record(&rules, |id| default_dir(image, id)).map(MetadataRecord::from)
 }
 

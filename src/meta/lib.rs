@@ -16,6 +16,7 @@ mod directories;
 mod effective_configs;
 mod elections;
 mod features;
+mod generation;
 mod image;
 mod internal_topics;
 mod isr;
@@ -49,6 +50,7 @@ pub use effective_configs::{
     GROUP_RESOURCE, effective_config, group_config, share_group_config, verifies_transactions,
 };
 pub use features::{CHANGEABLE_VOTERS, FeatureChange, raises_kraft_version, remove_newer_fields};
+pub use generation::{Fork, Generation};
 pub use image::{ConfigResource, Image, ReplayError, ResourceKind, Topic};
 pub use min_isr::cluster_min_isr;
 pub use partitions::last_unclean_epoch;

@@ -368,7 +368,7 @@ fn is_dir_online(image: &Image, partition: &PartitionRecord, id: i32) -> bool {
     }
 }
 
-fn directory(partition: &PartitionRecord, id: i32) -> Option<TopicId> {
+pub(super) fn directory(partition: &PartitionRecord, id: i32) -> Option<TopicId> {
     let at = partition.replicas.iter().position(|replica| *replica == id)?;
     partition.directories.get(at).copied()
 }

@@ -144,9 +144,7 @@ impl Node {
                 let changed = changes.roles.iter().filter(move |it| it.transition == transition);
                 changed.map(|change: &RoleChange| &change.partition)
             };
-            if !changes.roles.is_empty() {
-                cluster.remember_metadata();
-            }
+            cluster.remember_metadata();
             cluster.follow(those(Transition::Follows));
             let node = self.clone();
             cluster.compare(

@@ -37,6 +37,6 @@ pub use self::partitions::{
 };
 pub use self::retention::DeletionReport;
 pub use self::storage::Storage;
-pub use self::tiering::{RemoteOffset, Tiering};
+pub use self::tiering::{FolderOwner, RemoteOffset, Tiering};
 pub use self::unacknowledged::Unacknowledged;
 pub use self::upkeep::SYNC_WHOLE_DIR_AT;

@@ -22,4 +22,4 @@ pub use inventory::Inventory;
 pub use plan::{Move, MovePlan};
 pub use removal::Removal;
 pub use solver::TooFewBrokers;
-pub use throttle::release_throttles;
+pub use throttle::{release_throttles, running as running_brokers};

@@ -10,6 +10,9 @@ use crate::error::MoveError;
 use crate::inventory::{Inventory, Placed};
 use crate::solver::{self, Replicas};
 
+/// The controllers also give the registry's topic more replicas when brokers join.
+const SCHEMAS: &str = "_schemas";
+
 #[derive(Default)]
 pub struct MovePlan {
     pub moves: Vec<Move>,
@@ -99,10 +102,33 @@ impl MovePlan {
     /// # Errors
     /// If the other brokers are too few for a partition.
     pub fn drain(inventory: &Inventory, node: i32) -> Result<MovePlan, MoveError> {
+        MovePlan::without(inventory, node, &|_| false)
+    }
+
+    /// [`MovePlan::drain`] for a node that leaves the cluster. Internal topics have as many replicas as
+    /// the brokers allow, so they may lose one.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn remove(inventory: &Inventory, node: i32) -> Result<MovePlan, MoveError> {
+        MovePlan::without(inventory, node, &|topic| topic.is_internal() || **topic == *SCHEMAS)
+    }
+
+    fn without(
+        inventory: &Inventory,
+        node: i32,
+        may_shrink: &dyn Fn(&TopicName) -> bool,
+    ) -> Result<MovePlan, MoveError> {
         let all: Vec<_> = inventory.partitions.iter().collect();
-        let replicas: Vec<Replicas> =
-            all.iter().map(|(_, placed)| placed.replicas.clone()).collect();
         let brokers = inventory.open_brokers(Some(node));
+        let replicas = all.iter().map(|((topic, _), placed)| {
+            let mut replicas = placed.replicas.clone();
+            if may_shrink(topic) && replicas.brokers.len() > brokers.len().max(1) {
+                replicas.brokers.retain(|id| *id != node);
+            }
+            replicas
+        });
+        let replicas = Vec::from_iter(replicas);
         let after = solver::drain(&replicas, &brokers).map_err(|source| {
             let (topic, partition) = all[source.partition].0.clone();
             MoveError::CannotLeave { topic, partition, node, source }
@@ -161,6 +187,15 @@ impl MovePlan {
             bytes: now.replicas.bytes,
             is_running: is_target,
         });
+    }
+
+    /// The stopped brokers that a move cannot end without: its new ones, or all of its old ones.
+    pub fn awaited(&self, running: &BTreeSet<i32>) -> BTreeSet<i32> {
+        let awaited = self.moves.iter().flat_map(|one| {
+            let has_source = one.from.iter().any(|id| running.contains(id));
+            one.added().chain(one.from.iter().copied().filter(move |_| !has_source))
+        });
+        awaited.filter(|id| !running.contains(id)).collect()
     }
 
     pub fn copy_bytes(&self) -> i64 {

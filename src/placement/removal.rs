@@ -54,6 +54,10 @@ impl Removal {
             let removed = admin.remove_voter(node, directory).await;
             removed.map_err(|source| MoveError::VoterNotRemoved { node, source })?;
         }
+        // A later node may get the same id. Not before: the node would get replicas again.
+        if let Err(error) = self.set_cordon(admin, false).await {
+            tracing::debug!(%error, "cannot remove the cordon of node {node}");
+        }
         if self.is_registered {
             let removed = admin.unregister_broker(node).await;
             removed.map_err(|source| MoveError::NotUnregistered { node, source })?;

@@ -73,6 +73,9 @@ pub async fn release_throttles(
 }
 
 /// The brokers that take part in the cluster.
+///
+/// # Errors
+/// If no broker answers.
 pub async fn running(admin: &Admin) -> Result<BTreeSet<i32>, ClientError> {
     let brokers = admin.describe_cluster().await?.brokers;
     Ok(brokers.into_iter().map(|broker| broker.id).collect())

@@ -31,14 +31,14 @@ pub use controller_store::{Arrival, ControllerStore, QuorumSettings, QuorumView,
 pub use first_users::{FirstUsersError, add_first_users};
 pub use format::{NewNode, format, format_with};
 pub use join::{JoinError, JoinLinks, JoinableCluster, find_cluster};
-pub use memory::{Memory, has_no_metadata, is_rejoining};
+pub use memory::{Memory, copy_of, has_no_metadata, is_rejoining, set_copy_of};
 pub use observer::{
     ControllerError, ControllerLink, ControllerRequest, Observer, ObserverSettings, find_cluster_id,
 };
 pub use replay::ApplyError;
 pub use snapshot::{SnapshotError, SnapshotId};
 pub use start_error::StartError;
-pub use survey::{CONTROLLERS, Heard, survey};
+pub use survey::{CONTROLLERS, Heard, KnownNode, NodeFacts, Surveyed, survey, survey_as_active};
 pub use survivor::{Survivor, SurvivorError};
 
 use klog_base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};

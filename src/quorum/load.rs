@@ -142,18 +142,24 @@ impl MetadataLog {
 
 /// What a new leader writes first: it ends the transaction of an earlier leader, and adds what a new
 /// cluster still needs, the records of its formatting or klog's feature levels. `min_isr` is the
-/// `min.insync.replicas` of this node's config file.
+/// `min.insync.replicas` of this node's config file. `fork` may add records after those.
 pub fn first_records(
     image: &Image,
     formatted: &[MetadataRecord],
     min_isr: i32,
+    fork: &dyn Fn(&Image) -> Vec<MetadataRecord>,
 ) -> Vec<MetadataRecord> {
     let mut records = formatting(image, formatted);
     let mut next = image.clone();
-    for record in &records {
-        let _ = next.replay(record); // appending them reports what is wrong
-    }
-    records.extend(cluster_min_isr(&next, min_isr));
+    let replay = |image: &mut Image, records: &[MetadataRecord]| {
+        // Appending them reports what is wrong.
+        records.iter().for_each(|record| drop(image.replay(record)));
+    };
+    replay(&mut next, &records);
+    let of_min_isr = Vec::from_iter(cluster_min_isr(&next, min_isr));
+    replay(&mut next, &of_min_isr);
+    records.extend(of_min_isr);
+    records.extend(fork(&next));
     records
 }
 

@@ -11,7 +11,7 @@ use super::start_error::StartError;
 use crate::replay::summarize;
 use klog_base::{LeaderEpoch, Millis, Offset, TopicId};
 use klog_config::TopicConfig;
-use klog_log::{AppendError, Log, LogDir, SpaceReserve, StorageError, file_names};
+use klog_log::{Log, LogDir, RESERVED_BYTES, SpaceReserve, StorageError, file_names};
 use klog_meta::{Image, MetadataRecord, remove_newer_fields};
 use klog_os::{Disk, Os};
 use klog_raft::{AppendedBatch, ElectionState, LogEnd};
@@ -45,6 +45,28 @@ fn read_newest(
     }
     let Some(newest) = snapshot::list(disk, folder)?.pop() else { return Ok(None) };
     Ok(Some((newest, snapshot::read(disk, &newest.path(folder))?)))
+}
+
+/// The part of the disk's reserve that a decision must leave. Deleting a topic makes room, and may take
+/// all. Changes of leaders and nodes keep the partitions readable, and may take half.
+fn reserve_floor(records: &[MetadataRecord]) -> u64 {
+    use MetadataRecord::{
+        BrokerRegistrationChange, PartitionChange, RegisterBroker, RegisterController, RemoveTopic,
+    };
+    let is_upkeep = |record: &MetadataRecord| {
+        matches!(
+            record,
+            PartitionChange(_)
+                | BrokerRegistrationChange(_)
+                | RegisterBroker(_)
+                | RegisterController(_)
+        )
+    };
+    match records.iter().any(|record| matches!(record, RemoveTopic(_))) {
+        true => 0,
+        false if records.iter().all(is_upkeep) => RESERVED_BYTES / 2,
+        false => u64::MAX,
+    }
 }
 
 impl MetadataLog {
@@ -128,12 +150,16 @@ impl MetadataLog {
         let path = self.folder().join(file_names::QUORUM_STATE);
         let text = state.to_json(kraft_version, voters).map_err(std::io::Error::other);
         let text = text.map_err(StorageError::at("write", &path))?;
-        self.os.disk.replace(&path, &text).map_err(StorageError::at("write", &path))
+        loop {
+            match self.os.disk.replace(&path, &text).map_err(StorageError::at("write", &path)) {
+                Err(error) if error.is_no_room() && self.reserve.shrink(0) => {}
+                saved => return saved,
+            }
+        }
     }
 
     /// Appends a decision's records as one batch: all of them count, or none. Returns the image that
-    /// they change `image` into. A decision that only deletes topics may use the log directory's disk
-    /// reserve, because it makes room.
+    /// they change `image` into.
     ///
     /// # Errors
     /// See [`StartError`]. The log is unchanged, unless it is offline.
@@ -145,20 +171,23 @@ impl MetadataLog {
     ) -> Result<(Image, AppendedBatch), StartError> {
         let encoded = self.encode(image, records);
         let (next, bytes) = encoded.map_err(|cause| StartError::Unstorable(cause.to_string()))?;
-        let frees_disk =
-            records.iter().all(|record| matches!(record, MetadataRecord::RemoveTopic(_)));
-        let appended = match self.append_batch(bytes.clone(), epoch) {
-            Err(StartError::Append(AppendError::Storage(error)))
-                if frees_disk
-                    && error.is_no_room()
-                    && !self.log.is_offline()
-                    && self.reserve.release() =>
-            {
-                self.append_batch(bytes, epoch)
+        let append = |this: &mut MetadataLog| this.append_batch(bytes.clone(), epoch);
+        Ok((next, self.with_reserve(reserve_floor(records), append)?))
+    }
+
+    /// Repeats `append` on a full disk, while the reserve has more than `floor` bytes to give.
+    fn with_reserve<T>(
+        &mut self,
+        floor: u64,
+        append: impl Fn(&mut MetadataLog) -> Result<T, StartError>,
+    ) -> Result<T, StartError> {
+        loop {
+            match append(self) {
+                Err(error)
+                    if error.is_no_room() && !self.is_offline() && self.reserve.shrink(floor) => {}
+                done => return done,
             }
-            done => done,
-        };
-        Ok((next, appended?))
+        }
     }
 
     fn encode(
@@ -190,7 +219,7 @@ impl MetadataLog {
     ) -> Result<AppendedBatch, StartError> {
         let bytes = ControlRecord::quorum_batch(records, self.now())?;
         let first = self.log.end().get();
-        let mut appended = self.append_batch(bytes, epoch)?;
+        let mut appended = self.with_reserve(0, |this| this.append_batch(bytes.clone(), epoch))?;
         appended.control = (first..).map(Offset::new).zip(records.iter().cloned()).collect();
         Ok(appended)
     }
@@ -214,13 +243,20 @@ impl MetadataLog {
     /// count.
     ///
     /// # Errors
-    /// See [`StartError`]. The log may have a part of the batches after a failed write.
+    /// See [`StartError`]. The log is unchanged, unless it is offline.
     pub fn append_fetched(
         &mut self,
         bytes: Bytes,
         epoch: LeaderEpoch,
     ) -> Result<Vec<AppendedBatch>, StartError> {
-        self.log.append_as_follower(bytes.clone(), epoch, self.now())?;
+        let end = self.log.end();
+        self.with_reserve(0, |this| {
+            let appended = this.log.append_as_follower(bytes.clone(), epoch, this.now());
+            if appended.is_err() && this.log.end() > end {
+                this.log.truncate_to(end)?;
+            }
+            Ok(appended.map(drop)?)
+        })?;
         let mut appended = Vec::new();
         for batch in split_fetched(bytes) {
             let batch = batch.map_err(|error| self.damaged(error))?;

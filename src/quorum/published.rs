@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use klog_base::host_port;
@@ -21,6 +22,8 @@ pub struct Published {
     pub kraft_version: AtomicI16,
     /// See [`super::MetadataStore::is_current`].
     pub is_current: AtomicBool,
+    pub is_stopping: AtomicBool,
+    pub parent_calls: Mutex<Option<ParentCalls>>,
 }
 
 /// The active controller.
@@ -30,6 +33,14 @@ pub struct Leader {
     pub epoch: i32,
     /// `host:port`
     pub address: String,
+}
+
+/// The calls of a leader from before the fork, without a long pause.
+#[derive(Clone, Copy, Debug)]
+pub struct ParentCalls {
+    pub leader: i32,
+    pub first_ms: i64,
+    pub last_ms: i64,
 }
 
 /// An image, and the end of the log that it contains.
@@ -48,6 +59,8 @@ impl Published {
             quorum: ArcSwap::default(),
             kraft_version: AtomicI16::default(),
             is_current: AtomicBool::default(),
+            is_stopping: AtomicBool::default(),
+            parent_calls: Mutex::default(),
         })
     }
 

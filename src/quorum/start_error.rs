@@ -35,7 +35,7 @@ pub enum StartError {
     OtherVoters { path: PathBuf, cluster_id: String, known: Vec<i32>, named: Vec<i32> },
     /// The leader lacks records that this node knows as committed. Nothing was changed.
     #[error(
-        "the other controllers have lost metadata: {path} has committed records before offset {committed}, but shares only those before {common} with their leader. To keep this node's metadata, stop all controllers and run `klog cluster recover --data-dir {dir}`; to take theirs, move the folder away", path = path.display(), dir = quoted(path.parent().unwrap_or(path))
+        "the other controllers have lost metadata: {path} has committed records before offset {committed}, but shares only those before {common} with their leader. To keep this node's metadata, stop all controllers, run `klog cluster recover --data-dir {dir}`, and start this node first; to take theirs, move the folder away", path = path.display(), dir = quoted(path.parent().unwrap_or(path))
     )]
     Forgotten { path: PathBuf, committed: Offset, common: Offset },
     /// The records contradict each other, or belong to a newer Kafka.
@@ -83,6 +83,10 @@ pub enum StartError {
 }
 
 impl StartError {
+    pub(super) fn is_no_room(&self) -> bool {
+        matches!(self, StartError::Storage(error) | StartError::Append(AppendError::Storage(error)) if error.is_no_room())
+    }
+
     /// Turns an error from a full disk into [`StartError::Full`], which names the log directory.
     pub(super) fn in_folder(self, folder: &Path) -> StartError {
         match self {

@@ -1,16 +1,19 @@
-//! Makes a stopped controller the only voter of its quorum, after the others are lost for good.
+//! Changes a stopped controller: makes it the only voter of its quorum after the others are lost for
+//! good, or a part of a copy of its cluster.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::memory::{Memory, has_no_metadata};
+use super::memory::{Memory, has_no_metadata, set_copy_of};
 use super::metadata_log::MetadataLog;
 use super::replay::apply_batch;
 use super::{StartError, metadata_partition};
-use klog_base::{LeaderEpoch, Offset};
+use klog_base::{LeaderEpoch, Offset, TopicId};
 use klog_config::Listener;
+use klog_log::file_names::METADATA_COMMITTED;
 use klog_log::{
-    FileCache, LogDir, LogDirError, MetaPropertiesFile, StorageError, read_meta_properties,
+    FileCache, LogDir, LogDirError, MetaProperties, MetaPropertiesFile, StorageError,
+    read_meta_properties,
 };
 use klog_os::Os;
 use klog_raft::{ElectionState, Endpoints, KRAFT_VERSIONS};
@@ -27,7 +30,9 @@ pub struct Survivor {
     log: MetadataLog,
     own: Voter,
     epoch: LeaderEpoch,
-    pub cluster_id: String,
+    properties: MetaProperties,
+    /// Its own address in the metadata, unless the configuration has the voters.
+    pub address: Option<String>,
     /// The end of its metadata log.
     pub end: Offset,
     /// The other voters, each with the addresses that the metadata know.
@@ -60,9 +65,7 @@ impl Survivor {
             return Err(empty());
         };
         let id = properties.node_id.get();
-        let dir = LogDir::open(os, folder, Arc::new(FileCache::new(os.disk.clone(), 16)))?;
-        // Nothing here touches the partitions.
-        dir.restore_clean_shutdown();
+        let dir = LogDir::open_stopped(os, folder, Arc::new(FileCache::new(os.disk.clone(), 16)))?;
         let mut log = MetadataLog::open(os, &dir, u64::MAX)?;
         let loaded = log.load(&dir, id, Vec::new())?;
         let (mut image, end) = (loaded.image, loaded.log.end());
@@ -93,7 +96,9 @@ impl Survivor {
                 kraft_versions: KRAFT_VERSIONS,
             },
             epoch: saved.max(loaded.log.last().epoch),
-            cluster_id: properties.cluster_id,
+            properties,
+            address: (endpoints(id).into_iter().next().map(address))
+                .filter(|_| loaded.voters.kraft_version() > 0),
             others: voters.into_iter().filter(|voter| *voter != id).map(other).collect(),
             dir,
             log,
@@ -101,8 +106,65 @@ impl Survivor {
         })
     }
 
+    /// Lets the directory of a node that is only a broker join a copy of its cluster. Blocking.
+    ///
+    /// # Errors
+    /// `Empty` if no node has used the directory; `Dir` while the node runs.
+    pub fn mark_broker_as_copy(os: &Os, folder: &Path) -> Result<(), SurvivorError> {
+        let MetaPropertiesFile::Read(_) = read_meta_properties(&*os.disk, folder)? else {
+            return Err(SurvivorError::Empty(folder.into()));
+        };
+        let _locked =
+            LogDir::open_stopped(os, folder, Arc::new(FileCache::new(os.disk.clone(), 1)))?;
+        Ok(Memory::read(os.disk.clone(), folder)?.set_recovered()?)
+    }
+
     pub fn node(&self) -> i32 {
         self.own.id
+    }
+
+    pub fn cluster_id(&self) -> &str {
+        &self.properties.cluster_id
+    }
+
+    /// # Errors
+    /// The disk failed.
+    pub fn memory(&self) -> Result<Memory, StorageError> {
+        Memory::read(self.os.disk.clone(), self.dir.folder())
+    }
+
+    /// As [`Survivor::take_over`], in a cluster with a new id. Returns that id. Blocking.
+    ///
+    /// # Errors
+    /// The disk failed or is full.
+    pub fn become_copy(mut self) -> Result<String, SurvivorError> {
+        let cluster_id = TopicId(self.os.random_id()).to_string();
+        // First: the original cluster must not hear of the new epoch.
+        self.rename_cluster(&cluster_id)?;
+        self.lead_alone().map(|()| cluster_id)
+    }
+
+    /// Sets the metadata log aside, so that the node joins the copy with this id. Blocking.
+    ///
+    /// # Errors
+    /// The disk failed or is full.
+    pub fn join_copy(mut self, cluster_id: &str) -> Result<(), SurvivorError> {
+        self.log.close()?;
+        self.memory()?.set_rejoining(true)?;
+        let path = self.dir.folder().join(METADATA_COMMITTED);
+        self.os.disk.remove_if_there(&path).map_err(StorageError::at("remove", path))?;
+        self.dir.rename_stray(&metadata_partition())?;
+        Ok(self.rename_cluster(cluster_id)?)
+    }
+
+    /// A copy of a copy still reads the folder of the first cluster in the bucket.
+    fn rename_cluster(&mut self, cluster_id: &str) -> Result<(), StorageError> {
+        let (disk, folder) = (&*self.os.disk, self.dir.folder());
+        if super::copy_of(disk, folder).is_none() {
+            set_copy_of(disk, folder, &self.properties.cluster_id)?;
+        }
+        self.properties.cluster_id = cluster_id.to_owned();
+        self.dir.write_properties(&self.properties)
     }
 
     /// Copies the metadata log, and appends the records that make this node the only voter. Returns
@@ -112,6 +174,11 @@ impl Survivor {
     /// The disk failed or is full.
     pub fn take_over(mut self) -> Result<PathBuf, SurvivorError> {
         let copy = self.copy_log()?;
+        self.lead_alone().map(|()| copy)
+    }
+
+    fn lead_alone(&mut self) -> Result<(), SurvivorError> {
+        self.memory()?.set_recovered()?;
         let epoch = LeaderEpoch::new(self.epoch.get().saturating_add(EPOCH_LEAD));
         let version = KRAFT_VERSIONS.1;
         let records = [
@@ -122,8 +189,7 @@ impl Survivor {
         self.log.flush()?;
         self.log.save_election(&ElectionState { epoch, ..Default::default() }, version, [])?;
         self.log.close()?;
-        Memory::read(self.os.disk.clone(), self.dir.folder())?.set_rejoining(false)?;
-        Ok(copy)
+        Ok(self.memory()?.set_rejoining(false)?)
     }
 
     fn copy_log(&self) -> Result<PathBuf, StorageError> {

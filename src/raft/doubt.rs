@@ -18,6 +18,11 @@ impl Doubt {
 }
 
 impl Raft {
+    /// See [`super::Stored::is_copy`].
+    pub fn is_doubted(&self) -> bool {
+        self.doubt.is_some()
+    }
+
     /// Whether this node may help to elect a log that ends at `last`. `epoch` is that of the election,
     /// unless it is a pre-vote: the node may have voted in each epoch that began before its start.
     pub(super) fn may_elect(&self, last: LogEnd, epoch: Option<LeaderEpoch>) -> bool {

@@ -138,6 +138,11 @@ impl Leader {
 
     /// When a majority was last in contact with this leader; `None` if the leader is one alone.
     pub(super) fn majority_heard_ms(&self, voters: &VoterSet, own: &ReplicaKey) -> Option<i64> {
+        Some(self.majority_fetched_ms(voters, own)?.max(self.elected_ms))
+    }
+
+    /// The same, without the election as a contact.
+    pub(super) fn majority_fetched_ms(&self, voters: &VoterSet, own: &ReplicaKey) -> Option<i64> {
         let mut needed = voters.len() / 2 + 1;
         let mut heard = Vec::new();
         for voter in voters.iter() {
@@ -148,7 +153,7 @@ impl Leader {
         }
         heard.order_by(|a, b| b.cmp(a));
         let last = heard.get(needed.checked_sub(1)?).copied().flatten();
-        Some(last.unwrap_or(i64::MIN).max(self.elected_ms))
+        Some(last.unwrap_or(i64::MIN))
     }
 
     /// The voters that have not fetched since `since`.

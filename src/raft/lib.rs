@@ -72,6 +72,8 @@ pub struct Settings {
     pub auto_join: bool,
     /// An observer joins only where that leaves an odd number of voters, or with another one.
     pub joins_in_pairs: bool,
+    /// The node changes no entry among the voters before [`Input::Admitted`].
+    pub awaits_admission: bool,
     /// `controller.quorum.election.timeout.ms`; the wait is random, up to twice as long.
     pub election_timeout_ms: i64,
     /// `controller.quorum.election.backoff.max.ms`
@@ -149,6 +151,8 @@ pub enum Input {
         caller: Caller,
         validate_only: bool,
     },
+    /// No other running node has this one's id, and the cluster has not removed it.
+    Admitted,
     /// The controller gives up its leadership.
     Resign,
     /// The node is stopping: it begins no election, and resigns.
@@ -318,6 +322,10 @@ impl Raft {
             Input::RaiseVersion { caller, validate_only } => {
                 self.raise_version(caller, validate_only)
             }
+            Input::Admitted => {
+                self.settings.awaits_admission = false;
+                self.update_voter_soon();
+            }
             Input::Resign => {
                 if let Role::Leader(leader) = &mut self.role {
                     leader.must_resign = true;
@@ -407,7 +415,7 @@ impl Raft {
         has_successor || is_known || !self.is_voter() || self.is_only_voter()
     }
 
-    fn is_voter(&self) -> bool {
+    pub fn is_voter(&self) -> bool {
         self.voters.latest().contains(&self.own)
     }
 
@@ -427,6 +435,10 @@ impl Raft {
     fn commit(&mut self, end: Offset) {
         let end = end.min(self.log.end());
         if end > self.high_watermark {
+            let changed_at = self.voters.latest_offset();
+            if changed_at >= Some(self.high_watermark) && changed_at < Some(end) {
+                self.update_voter_soon();
+            }
             self.high_watermark = end;
             self.was_voter |= self.is_voter() && self.voters.latest_offset() < Some(end);
             self.effects.push(Effect::HighWatermark(end));

@@ -37,6 +37,7 @@ impl Node {
             bootstrap_servers: Vec::new(),
             auto_join: false,
             joins_in_pairs: false,
+            awaits_admission: false,
             election_timeout_ms: 1000,
             election_backoff_max_ms: 1000,
             fetch_timeout_ms: 2000,

@@ -146,7 +146,13 @@ impl Raft {
         if self.runs_twice(voter) {
             return self.refuse(caller, ErrorCode::DuplicateVoter);
         }
-        self.append_voters(&voters.without(voter.id));
+        let others = voters.without(voter.id);
+        let heard = self.leader().and_then(|leader| leader.majority_fetched_ms(&others, &self.own));
+        if heard.is_some_and(|heard| heard <= self.now - self.settings.fetch_timeout_ms) {
+            // The other voters could not commit the change, and no leader could take it back.
+            return self.refuse(caller, ErrorCode::RequestTimedOut);
+        }
+        self.append_voters(&others);
         self.begin_change(caller, Stage::Appending);
     }
 
@@ -253,6 +259,13 @@ impl Raft {
         }
     }
 
+    /// Lets a follower correct its entry among the voters after its next fetch.
+    pub(super) fn update_voter_soon(&mut self) {
+        if let Role::Follower(follower) = &mut self.role {
+            follower.update_voter_at = self.now;
+        }
+    }
+
     /// The request with which a follower corrects its entry among the voters, if that is necessary.
     pub(super) fn voter_update(&self) -> Option<Request> {
         let Role::Follower(follower) = &self.role else { return None };
@@ -265,6 +278,9 @@ impl Raft {
         if self.voters.kraft_version() == 0 {
             // The leader needs all of them before it can raise kraft.version.
             return (self.is_voter() && !follower.has_updated_voter).then(update);
+        }
+        if self.settings.awaits_admission {
+            return None;
         }
         if self.is_voter() {
             return (known != Some(own)).then(update);

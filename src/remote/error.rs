@@ -20,6 +20,8 @@ pub enum RemoteError {
     Fenced { url: String, found: i32, own: LeaderEpoch },
     #[error("another running node with the same cluster id and node id holds {url}")]
     Twin { url: String },
+    #[error("this cluster is a copy, and only reads {url}")]
+    OfOriginal { url: String },
     #[error("{url} is missing")]
     Missing { url: String },
     #[error("{url} is damaged: {detail}")]
@@ -48,6 +50,7 @@ impl RemoteError {
             | RemoteError::Unconditional { .. }
             | RemoteError::Fenced { .. }
             | RemoteError::Twin { .. }
+            | RemoteError::OfOriginal { .. }
             | RemoteError::Local { .. }
             | RemoteError::Outdated => false,
         }

@@ -9,6 +9,7 @@
 mod append;
 mod assignment;
 mod comparison;
+mod fate;
 mod fetch;
 mod follower;
 mod future;
@@ -18,6 +19,7 @@ mod quota;
 #[cfg(test)]
 mod tests;
 
+pub use self::fate::{Cause, Fate, Standing, Unopened};
 pub use append::AppendError;
 pub use assignment::Assignment;
 pub use comparison::{Compared, Comparison};

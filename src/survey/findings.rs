@@ -66,6 +66,11 @@ pub fn about(node: &NodeRow) -> Option<String> {
             format!("node {id} does not answer at {at}")
         }
         State::DiskFailed => format!("node {id} has a failed log directory"),
+        State::DiskFull => format!("node {id} has a full disk"),
+        State::SameAddress => {
+            let at = node.address.as_deref().unwrap_or_default();
+            format!("node {id} advertises the same address as another one, {at}")
+        }
         State::BucketFailed => format!("tiered storage is stalled on node {id}"),
     })
 }

@@ -15,6 +15,7 @@ pub mod offsets;
 pub mod partitions;
 pub mod probe;
 pub mod settings;
+pub mod stopping;
 pub mod voters;
 
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klog_client::{QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
+use klog_client::{LogDir, QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
 use serde::Serialize;
 
 use super::{Controllers, Survey, Told, address};
@@ -10,6 +10,8 @@ use super::{Controllers, Survey, Told, address};
 /// A voter that fetches later than this is not running, or cut off. Kafka's controllers fetch at least
 /// every 500 ms.
 const SILENT_MS: i64 = 10_000;
+/// A disk with less room soon refuses a batch.
+const FULL_BYTES: i64 = 256 << 10;
 
 /// The state of a node.
 #[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,6 +28,10 @@ pub enum State {
     Unreachable,
     /// A log directory of the broker has failed.
     DiskFailed,
+    /// A log directory of the broker has no room for records.
+    DiskFull,
+    /// Another broker advertises the same address, so clients reach only one of them.
+    SameAddress,
     /// The broker cannot use the bucket of tiered storage.
     BucketFailed,
     Unknown,
@@ -40,6 +46,8 @@ impl State {
             State::Offline => "offline",
             State::Unreachable => "unreachable",
             State::DiskFailed => "disk-failed",
+            State::DiskFull => "disk-full",
+            State::SameAddress => "same-address",
             State::BucketFailed => "bucket-failed",
             State::Unknown => "unknown",
         }
@@ -52,6 +60,8 @@ impl State {
             | State::Offline
             | State::Unreachable
             | State::DiskFailed
+            | State::DiskFull
+            | State::SameAddress
             | State::BucketFailed => true,
         }
     }
@@ -102,6 +112,13 @@ pub fn nodes(survey: &Survey) -> Vec<NodeRow> {
         let mut row = registered(broker, told, duties, quorum);
         if matches!(survey.controllers, Controllers::Missing | Controllers::Hidden) {
             row.role = None; // it may also be a controller
+        }
+        let is_same = |other: &RegisteredBroker| {
+            let at = |it: &RegisteredBroker| (it.info.host.clone(), it.info.port, it.fenced);
+            other.info.id != id && !other.fenced && at(other) == at(broker)
+        };
+        if survey.brokers.iter().any(is_same) {
+            row.state = State::SameAddress;
         }
         rows.insert(id, row);
     }
@@ -201,9 +218,14 @@ fn broker_state(fenced: bool, told: Option<&Told>) -> State {
         Some(told) if told.dirs.iter().flatten().any(|dir| dir.error.is_some()) => {
             State::DiskFailed
         }
+        Some(told) if told.dirs.iter().flatten().any(is_full) => State::DiskFull,
         Some(told) if told.bucket_failure.is_some() => State::BucketFailed,
         Some(_) => State::Online,
     }
+}
+
+fn is_full(dir: &LogDir) -> bool {
+    dir.usable_bytes.is_some_and(|bytes| bytes < FULL_BYTES)
 }
 
 /// Both times are by the leader's clock.

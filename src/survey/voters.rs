@@ -12,7 +12,8 @@ pub struct Finding {
 
 /// The first reason why the quorum would not survive the losses that its size suggests.
 pub fn finding(survey: &Survey, quorum: &QuorumDescription) -> Option<Finding> {
-    let running = Vec::from_iter(quorum.observers.iter().filter(|it| is_controller(survey, it)));
+    let running = quorum.observers.iter().filter(|it| is_controller(survey, it));
+    let running = Vec::from_iter(running.filter(|it| !is_earlier_disk(quorum, it)));
     let replaces = |it: &&&QuorumReplica| {
         quorum.voters.iter().any(|voter| voter.id == it.id && voter.last_fetch < it.last_fetch)
     };
@@ -35,17 +36,23 @@ pub fn finding(survey: &Survey, quorum: &QuorumDescription) -> Option<Finding> {
     })
 }
 
+/// The leader remembers a node's earlier disk as an observer for a while.
+pub fn is_earlier_disk(quorum: &QuorumDescription, observer: &QuorumReplica) -> bool {
+    let mut all = quorum.voters.iter().chain(&quorum.observers);
+    all.any(|other| other.id == observer.id && other.last_fetch > observer.last_fetch)
+}
+
 /// Among klog's nodes, only controllers read the metadata log with a directory id.
 fn is_controller(survey: &Survey, observer: &QuorumReplica) -> bool {
     let told = survey.answers.get(&observer.id).and_then(Option::as_ref);
     observer.directory_id.is_some() && told.is_some_and(|told| told.klog_version.is_some())
 }
 
-/// A voter that has not had the whole log after this time of the leader's clock.
-pub fn silent_since(quorum: &QuorumDescription, since: i64) -> Option<i32> {
+/// The voters that have not had the whole log after this time of the leader's clock.
+pub fn silent_since(quorum: &QuorumDescription, since: i64) -> impl Iterator<Item = i32> {
     let is_silent =
-        |it: &&QuorumReplica| it.id != quorum.leader && it.last_caught_up <= Some(since);
-    quorum.voters.iter().find(is_silent).map(|voter| voter.id)
+        move |it: &&QuorumReplica| it.id != quorum.leader && it.last_caught_up <= Some(since);
+    quorum.voters.iter().filter(is_silent).map(|voter| voter.id)
 }
 
 /// The time of the description by the leader's clock, if the leader tells.

@@ -12,6 +12,8 @@ use klog_base::{Cursor, put_uvarint};
 
 /// The tag of what klog adds to Kafka's structures. Kafka counts its own tags from 0.
 const KLOG_TAG: u32 = 0x6b6c;
+/// A second tag, for structures in which released nodes take the first one for a flag.
+const KLOG_DETAIL_TAG: u32 = KLOG_TAG + 1;
 
 /// Tagged fields that klog does not know, in ascending order of tag. An empty one takes one word.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,14 +40,33 @@ impl UnknownTags {
 
     /// The value of klog's own field.
     pub fn klog(&self) -> Option<&Bytes> {
-        self.as_slice().iter().find(|(tag, _)| *tag == KLOG_TAG).map(|(_, value)| value)
+        self.get(KLOG_TAG)
     }
 
     /// Sets klog's own field, and keeps the others.
     pub fn set_klog(&mut self, value: Bytes) {
+        self.set(KLOG_TAG, value);
+    }
+
+    /// The value of klog's second field.
+    pub fn klog_detail(&self) -> Option<&Bytes> {
+        self.get(KLOG_DETAIL_TAG)
+    }
+
+    /// These fields, and klog's second one if there is a `value`.
+    pub fn with_klog_detail(mut self, value: Option<Bytes>) -> UnknownTags {
+        value.into_iter().for_each(|value| self.set(KLOG_DETAIL_TAG, value));
+        self
+    }
+
+    fn get(&self, wanted: u32) -> Option<&Bytes> {
+        self.as_slice().iter().find(|(tag, _)| *tag == wanted).map(|(_, value)| value)
+    }
+
+    fn set(&mut self, wanted: u32, value: Bytes) {
         let tags = self.0.get_or_insert_default();
-        tags.retain(|(tag, _)| *tag != KLOG_TAG);
-        tags.insert(tags.partition_point(|(tag, _)| *tag < KLOG_TAG), (KLOG_TAG, value));
+        tags.retain(|(tag, _)| *tag != wanted);
+        tags.insert(tags.partition_point(|(tag, _)| *tag < wanted), (wanted, value));
     }
 }
 

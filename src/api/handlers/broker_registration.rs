@@ -1,5 +1,10 @@
 //! BrokerRegistration (key 62), v0 to v4. Answers once the registration is committed. The broker is
 //! fenced until its first heartbeat that asks for more.
+//!
+//! klog's tags: the first one in a request says that the broker was killed, and the second that it has
+//! seen metadata that the controller lacks. A refusal has the ms since the registered process was heard.
+
+use bytes::Bytes;
 
 use klog_base::ErrorCode;
 use klog_controller::Controller;
@@ -8,8 +13,8 @@ use klog_meta::{ClusterAnswer, ClusterCommand, Joining, proven_epoch};
 use klog_node::Call;
 use klog_quorum::MetadataStore;
 use klog_server::Reply;
-use klog_wire::Fields as _;
 use klog_wire::broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse};
+use klog_wire::{Fields as _, UnknownTags};
 
 pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistrationResponse> {
     let Call { node, request, .. } = call;
@@ -24,6 +29,15 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
         let id = request.broker_id;
         let has_session = !controller.replaces(&request)
             && controller.with_sessions(|sessions, image, now| sessions.is_alive(image, id, now));
+        if request.unknown_tags.klog_detail().is_some() && !has_session {
+            tracing::warn!(
+                broker = id,
+                "a broker has seen newer metadata than the controllers have: beginning a generation with new producer ids"
+            );
+            if let Err(error) = controller.store.fork().await {
+                return refused(error.code());
+            }
+        }
         let image = node.image();
         let is_new = image.broker(id).is_none() && image.brokers().next().is_some();
         let was_killed = request.unknown_tags.klog().is_some();
@@ -52,7 +66,10 @@ pub fn handle(call: Call<BrokerRegistrationRequest>) -> Reply<BrokerRegistration
             Ok(_) => refused(ErrorCode::UnknownServerError),
             Err(error) if has_session && controller.hears_from(id) => {
                 tracing::error!(broker = id, %error, "refused a second node with the same id");
-                refused(error.code())
+                let silence = controller.silence_of(id).map(|time| time.as_millis() as u64);
+                let silence = silence.map(|ms| Bytes::copy_from_slice(&ms.to_be_bytes()));
+                let unknown_tags = UnknownTags::of_klog(silence);
+                BrokerRegistrationResponse { unknown_tags, ..refused(error.code()) }
             }
             Err(error) => {
                 tracing::info!(broker = id, %error, "refused a broker");

@@ -6,18 +6,19 @@ use std::collections::BTreeMap;
 use crate::authorization::{Access, CLUSTER_OPERATIONS, Checked, Guarded};
 use crate::table::{FIND_CONTROLLERS, SEE_CONTROLLERS};
 use klog_auth::CLUSTER_NAME;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, host_port};
 use klog_controller::Controller;
+use klog_meta::Image;
 use klog_meta::records::nodes::ControllerEndpoint;
 use klog_node::Call;
-use klog_quorum::CONTROLLERS;
+use klog_quorum::{CONTROLLERS, KnownNode, NodeFacts};
 use klog_raft::Endpoints;
 use klog_server::Reply;
 use klog_server::endpoints::endpoint;
+use klog_wire::Fields as _;
 use klog_wire::describe_cluster::{
     DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse,
 };
-use klog_wire::{Fields as _, UnknownTags};
 
 const BROKERS: i8 = 1;
 
@@ -67,7 +68,7 @@ pub fn handle(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterRespon
 
 /// The cluster's id and its controllers (KIP-919).
 fn describe_controllers(call: Call<DescribeClusterRequest>) -> Reply<DescribeClusterResponse> {
-    let Call { node, request, .. } = call;
+    let Call { node, origin, request, .. } = call;
     Reply::later(async move {
         let Some(controller) =
             node.controller.as_ref().filter(|_| request.endpoint_type == CONTROLLERS)
@@ -89,17 +90,47 @@ fn describe_controllers(call: Call<DescribeClusterRequest>) -> Reply<DescribeClu
             .controllers()
             .map(|it| (it.controller_id, it.end_points.iter().map(endpoint).collect()));
         let all: BTreeMap<i32, Endpoints> = registered.chain(quorum.nodes).collect();
-        let nodes = all.into_iter().filter_map(|node| address(controller, &node));
+        let nodes = Vec::from_iter(all.into_iter().filter_map(|node| address(controller, &node)));
+        let facts = facts(controller, &image, &nodes);
+        let rival = request.unknown_tags.klog().filter(|id| **id != image.generation_id().0[..]);
+        if rival.is_some() && facts.is_active && node.server.log_limiter.allow().is_some() {
+            let peer = origin.peer.ip();
+            tracing::error!(%peer, "another branch of this cluster has an active controller; the later one stops");
+        }
         DescribeClusterResponse {
             endpoint_type: CONTROLLERS,
             cluster_id: controller.cluster_id.as_str().into(),
             controller_id: quorum.leader,
-            brokers: nodes.collect(),
+            brokers: nodes,
             error_message: None,
-            unknown_tags: UnknownTags::klog_flag(quorum.is_empty),
+            unknown_tags: facts.tags(quorum.is_empty),
             ..Default::default()
         }
     })
+}
+
+fn facts(
+    controller: &Controller,
+    image: &Image,
+    controllers: &[DescribeClusterBroker],
+) -> NodeFacts {
+    let mut nodes: BTreeMap<i32, KnownNode> = BTreeMap::new();
+    for at in controllers {
+        nodes.entry(at.broker_id).or_default().controller = Some(host_port(&at.host, at.port));
+    }
+    for broker in image.brokers() {
+        let addresses = broker.end_points.iter().map(|at| host_port(&at.host, at.port));
+        nodes.entry(broker.broker_id).or_default().broker = addresses.collect();
+    }
+    NodeFacts {
+        node: controller.store.node(),
+        address: Some(host_port(&controller.endpoint.host, controller.endpoint.port)),
+        is_active: controller.is_active(),
+        fork: image.generation().map(|it| (it.forked_at.0, it.id.to_string())),
+        copy_of: controller.store.copy_of().map(str::to_owned),
+        nodes: nodes.into_iter().map(|(id, node)| KnownNode { id, ..node }).collect(),
+        ..NodeFacts::default()
+    }
 }
 
 /// The address of a controller on the listener of this one.

@@ -63,14 +63,13 @@ fn alone(node: &Node) -> QuorumView {
     let endpoints = broker.map_or(&[][..], |broker| &broker.end_points);
     let listeners = endpoints.iter().map(|at| (at.name.to_string(), at.host.to_string(), at.port));
     QuorumView {
-        is_empty: false,
-        is_rejoining: false,
         leader: status.leader_id,
         epoch: status.leader_epoch,
         high_watermark: status.high_watermark,
         voters: vec![own],
         observers: Vec::new(),
         nodes: vec![(status.leader_id, listeners.collect())],
+        ..QuorumView::default()
     }
 }
 

@@ -1,7 +1,12 @@
 //! The health of a node.
 
+use crate::admission::SAFE_VOTERS;
+use klog_base::count;
 use klog_http::Page;
+use klog_meta::Image;
+use klog_meta::records::topics::PartitionRecord;
 use klog_node::Node;
+use klog_quorum::QuorumView;
 
 /// The phase of a node's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,6 +55,44 @@ pub fn of(phase: Phase, node: Option<&Node>) -> Health {
                 Health { status: "impaired", reason: Some(reason) }
             }
         },
+    }
+}
+
+/// Whether a healthy node has done its part, so that the next one may stop.
+pub async fn readiness(node: &Node) -> Health {
+    let reason = match &node.controller {
+        Some(controller) => lacks_vote(node, controller.store.describe().await.unwrap_or_default()),
+        None => None,
+    };
+    let reason = reason.or_else(|| lagging(&node.image(), node.config.node_id));
+    Health { status: if reason.is_some() { "catching-up" } else { "ready" }, reason }
+}
+
+fn lacks_vote(node: &Node, quorum: QuorumView) -> Option<String> {
+    let (config, voters) = (&node.config.quorum, quorum.voters.len());
+    let has_entry = quorum.voters.iter().any(|voter| voter.key.id == node.config.node_id);
+    // Controllers join in pairs: an odd number of them leaves one more as an observer.
+    let is_needed = voters % 2 == 0 || voters < SAFE_VOTERS && config.servers.len() >= SAFE_VOTERS;
+    let should_vote = has_entry || config.auto_join && is_needed;
+    match quorum.leader {
+        ..0 => Some("no controller is active".into()),
+        _ => (should_vote && !quorum.votes).then(|| "this node does not vote yet".into()),
+    }
+}
+
+/// A replica that a move adds, or that has no leader to copy from, delays no restart.
+fn lagging(image: &Image, id: i32) -> Option<String> {
+    let lags = |it: &&PartitionRecord| {
+        it.leader >= 0
+            && it.replicas.contains(&id)
+            && !it.isr.contains(&id)
+            && !it.adding_replicas.contains(&id)
+    };
+    let partitions = image.topics().flat_map(|topic| &topic.partitions);
+    match (image.broker(id).is_some_and(|own| own.fenced), partitions.filter(lags).count()) {
+        (true, _) => Some("the broker is fenced".into()),
+        (false, 0) => None,
+        (false, lagging) => Some(format!("{} not in sync", count(lagging, "replica"))),
     }
 }
 

@@ -1,5 +1,5 @@
-//! The HTTP pages of a node (`klog.metrics.listener`): `/metrics` for Prometheus, and `/healthz`
-//! for load balancers and other health checks.
+//! The HTTP pages of a node (`klog.metrics.listener`): `/metrics` for Prometheus, `/healthz` for load
+//! balancers and other health checks, and `/readyz` for rolling restarts.
 //!
 //! The code that serves requests only increments plain counters. A scrape collects and formats
 //! them. One scrape runs at a time, on the blocking pool; its cost is limited, and so is the number
@@ -186,6 +186,12 @@ impl PageSource for Pages {
     async fn page(self: Arc<Pages>, request: PageRequest) -> Page {
         match request.path.as_str() {
             "/healthz" => self.health().page(),
+            "/readyz" => match (self.health(), self.node()) {
+                (health, Some(node)) if health.is_healthy() => {
+                    health::readiness(&node).await.page()
+                }
+                (health, _) => health.page(),
+            },
             "/metrics" if self.has_tls && !request.is_encrypted => {
                 Page::plain(400, "the metrics need HTTPS: use https:// in the address")
             }
@@ -199,7 +205,7 @@ impl PageSource for Pages {
                 });
                 scrape.await.unwrap_or_else(|_| Page::plain(500, "bug: the scrape panicked"))
             }
-            _ => Page::plain(404, "no such page; try /metrics or /healthz"),
+            _ => Page::plain(404, "no such page; try /metrics, /healthz or /readyz"),
         }
     }
 }

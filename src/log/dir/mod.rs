@@ -86,6 +86,24 @@ impl LogDir {
     /// # Errors
     /// `InUse` if another process has locked the directory; `Storage` for a failed file operation.
     pub fn open(os: &Os, folder: &Path, files: Arc<FileCache>) -> Result<LogDir, LogDirError> {
+        let dir = LogDir::open_stopped(os, folder, files)?;
+        if dir.clean_shutdown_file.is_some() {
+            let mark = folder.join(CLEAN_SHUTDOWN);
+            os.disk.remove_file(&mark).map_err(StorageError::at("remove", &mark))?;
+            os.disk.sync_dir(folder).map_err(StorageError::at("fsync", folder))?;
+        }
+        Ok(dir)
+    }
+
+    /// [`LogDir::open`] for a caller that touches no partition: the clean shutdown file stays.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn open_stopped(
+        os: &Os,
+        folder: &Path,
+        files: Arc<FileCache>,
+    ) -> Result<LogDir, LogDirError> {
         let disk = &*os.disk;
         create_durably(disk, folder)?;
         let lock_path = folder.join(LOCK);
@@ -106,10 +124,6 @@ impl LogDir {
         disk.sync_dir(folder).map_err(StorageError::at("fsync", folder))?;
         let new = partitions_in(disk, folder)?.is_empty();
         let checkpoints = Arc::new(DirCheckpoints::load(disk, folder, new)?);
-        if clean {
-            disk.remove_file(&mark).map_err(StorageError::at("remove", &mark))?;
-            disk.sync_dir(folder).map_err(StorageError::at("fsync", folder))?;
-        }
         Ok(LogDir {
             os: os.clone(),
             folder: folder.into(),

@@ -1,5 +1,6 @@
 //! Disk space that klog reserves in each log directory. On a full disk, the reserve is released at
-//! the start, so that klog can recover and operators can delete topics.
+//! the start, so that klog can recover. Later the metadata log takes it step by step, so that the
+//! cluster elects leaders and deletes topics.
 
 use std::path::PathBuf;
 
@@ -11,6 +12,9 @@ pub const RESERVED_BYTES: u64 = 1 << 20;
 
 /// Smallest reserve that is worth a file.
 const LEAST_BYTES: u64 = 64 << 10;
+
+/// A few blocks: enough for a small batch, or for the file `quorum-state`.
+const STEP_BYTES: u64 = 16 << 10;
 
 /// The reserved space of a log directory.
 #[derive(Clone, Debug)]
@@ -40,6 +44,17 @@ impl SpaceReserve {
         tracing::warn!(folder = %self.folder.display(), usable_bytes, "the disk is full: klog released its reserved space; \
             free some space, or delete topics");
         true
+    }
+
+    /// Releases a step, unless at most `floor` bytes are left. Producers soon take all that the
+    /// caller does not use. Returns whether there is more room.
+    pub fn shrink(&self, floor: u64) -> bool {
+        let shrink = || {
+            let file = self.os.disk.open(&self.folder.join(SPACE_RESERVE), OpenMode::Write).ok()?;
+            let held = file.len().ok().filter(|held| *held > floor)?;
+            file.set_len(held.saturating_sub(STEP_BYTES)).ok()
+        };
+        shrink().is_some()
     }
 
     /// Fills the reserve up, as far as there is space.

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::lost_replica::Loss;
 use super::{Partitions, Slot, TopicLogs, recovery_totals};
 use crate::local::Partition;
 use klog_base::{
@@ -14,9 +13,9 @@ use klog_base::{
 use klog_config::{DEAD_LETTERS_ENABLED, REMOTE_STORAGE_ENABLE, TopicConfig};
 use klog_log::{OpenError, RecoveryReport};
 use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges};
+use klog_meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges, UNCLEAN_ELECTIONS};
 use klog_os::steady_ms;
-use klog_replica::{Assignment, Transition};
+use klog_replica::{Assignment, Cause, Fate, Transition};
 
 /// The most topics named in one log line.
 const MAX_NAMES: usize = 10;
@@ -100,7 +99,7 @@ impl Partitions {
 
     /// Topics with partitions that could not be opened on a full disk, apart from the changed ones.
     fn topics_to_retry(&self, image: &Image, changed: &[Arc<Topic>]) -> Vec<Arc<Topic>> {
-        let mut ids: BTreeSet<TopicId> = self.disk_full.lock().keys().map(|(id, _)| *id).collect();
+        let mut ids = self.topics_without_room();
         if !ids.is_empty() {
             changed.iter().for_each(|topic| {
                 ids.remove(&topic.id);
@@ -111,7 +110,13 @@ impl Partitions {
 
     /// Whether partitions wait for room on a full disk.
     pub fn has_disk_full_partitions(&self) -> bool {
-        !self.disk_full.lock().is_empty()
+        !self.topics_without_room().is_empty()
+    }
+
+    fn topics_without_room(&self) -> BTreeSet<TopicId> {
+        let unopened = self.unopened.lock();
+        let full = unopened.iter().filter(|(_, it)| matches!(it.cause, Cause::DiskFull { .. }));
+        full.map(|((topic, _), _)| *topic).collect()
     }
 
     /// Rewrites the checkpoints if a new topic has the name of a deleted one: it must not get that
@@ -274,9 +279,13 @@ impl Partitions {
                     drop(log);
                     Some(Slot::Online(partition.clone()))
                 }
-                Some(_) if self.disk_full.lock().contains_key(&(topic.id, at)) => None,
-                Some(_) if is_here && self.may_begin_anew(topic, at) => None,
-                Some(_) if is_here && self.has_waited(image, topic, at) => None,
+                Some(_)
+                    if is_here
+                        && self.fate(image, topic, at).is_some_and(|it| it != Fate::Waits) =>
+                {
+                    None
+                }
+                Some(_) if !is_here && self.stops_waiting(topic, at) => Some(Slot::Remote),
                 Some(slot) => Some(slot.clone()),
                 None if !is_here => Some(Slot::Remote),
                 None => None,
@@ -292,17 +301,16 @@ impl Partitions {
             TopicPartition { topic: topic.name.clone(), partition: PartitionIndex::new(at as i32) };
         let record = &topic.partitions[at];
         let anywhere;
-        let record = match self.loss(image, topic, at, &partition) {
-            Loss::None => record,
-            Loss::Waits => return Slot::Offline(None),
-            Loss::BeginsAnew => {
+        let (record, retried_dir) = match self.settle(image, topic, at, &partition) {
+            Some(Fate::Waits) => return Slot::Offline(None),
+            Some(Fate::Retries { dir }) => (record, Some(dir)),
+            Some(Fate::BeginsAnew { .. }) => {
                 anywhere = PartitionRecord { directories: Vec::new(), ..record.clone() };
-                &anywhere
+                (&anywhere, None)
             }
+            None => (record, None),
         };
-        self.move_damaged(topic, at);
         let is_old = self.found_folders.lock().contains_key(&partition);
-        let retried_dir = self.disk_full.lock().remove(&(topic.id, at));
         let dir_at = match retried_dir
             .map_or_else(|| self.find_dir(&partition, topic.id, record), Ok)
         {
@@ -318,7 +326,7 @@ impl Partitions {
         let is_damaged =
             matches!(&opened, Err(OpenError::Damaged { .. } | OpenError::Foreign { .. }));
         if is_full {
-            self.disk_full.lock().insert((topic.id, at), dir_at);
+            self.note_unopened(topic, at, Cause::DiskFull { dir: dir_at });
         }
         match opened {
             // As a leader, this replica would make the others delete the same records.
@@ -326,11 +334,11 @@ impl Partitions {
                 if self.is_expendable(record) =>
             {
                 drop(log);
-                self.damaged.lock().insert((topic.id, at), dir_at);
+                self.note_unopened(topic, at, Cause::Damaged { dir: dir_at });
                 self.open_one(image, topic, at, config)
             }
             Ok((_, RecoveryReport { missing_from: Some(_), .. })) if self.give_up(topic, at) => {
-                self.damaged.lock().insert((topic.id, at), dir_at);
+                self.note_unopened(topic, at, Cause::Damaged { dir: dir_at });
                 Slot::Offline(Some(dir_at))
             }
             Ok((mut log, recovered)) => {
@@ -350,7 +358,7 @@ impl Partitions {
             }
             Err(error) if is_damaged && is_old && self.is_expendable(record) => {
                 tracing::warn!(%partition, error = with_causes(&error), "cannot open a partition");
-                self.damaged.lock().insert((topic.id, at), dir_at);
+                self.note_unopened(topic, at, Cause::Damaged { dir: dir_at });
                 self.open_one(image, topic, at, config)
             }
             Err(error) => {
@@ -360,8 +368,8 @@ impl Partitions {
                 } else if retried_dir.is_none() {
                     tracing::error!(%partition, error, "partition is offline until its disk has room: free some space, or delete topics");
                 }
-                if is_damaged {
-                    self.log_is_damaged(topic, at, dir_at);
+                if is_damaged && self.give_up(topic, at) {
+                    self.note_unopened(topic, at, Cause::Damaged { dir: dir_at });
                 }
                 Slot::Offline(Some(dir_at))
             }
@@ -394,7 +402,8 @@ fn log_unused_configs(topics: &[&Arc<Topic>], image: &Image) {
             let is_of_kafka = key == REMOTE_STORAGE_ENABLE
                 && value.trim().eq_ignore_ascii_case("true")
                 && image.tiered(topic.id).is_none();
-            if !is_taken && key != DEAD_LETTERS_ENABLED || is_of_kafka {
+            let is_for_others = [DEAD_LETTERS_ENABLED, UNCLEAN_ELECTIONS].contains(&&*key);
+            if !is_taken && !is_for_others || is_of_kafka {
                 unused.insert(format!("{key}={value}"));
             }
         }

@@ -42,9 +42,7 @@ impl Partitions {
             self.recently_deleted.lock().insert(topic.name.clone());
             let is_trashed = image.trashed(topic.id).is_some();
             for (at, slot) in topic.slots.iter().enumerate() {
-                self.disk_full.lock().remove(&(topic.id, at));
-                self.damaged.lock().remove(&(topic.id, at));
-                self.lost.lock().remove(&(topic.id, at));
+                self.unopened.lock().remove(&(topic.id, at));
                 match slot {
                     Slot::Online(partition) => {
                         let (dir, due) = self.retire(partition, now);

@@ -3,17 +3,17 @@
 mod append;
 mod apply_image;
 mod checkpoints;
-mod damaged_replica;
 mod deletion;
 mod dir_assignment;
 mod folders;
 mod future_logs;
 mod high_watermarks;
-mod lost_replica;
 mod recovery_totals;
 mod replication;
+mod standing;
 mod tiered_topic;
 mod trash;
+mod unopened;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
@@ -35,6 +35,7 @@ use klog_base::{TopicId, TopicName, TopicPartition};
 use klog_config::TopicConfig;
 use klog_log::{FutureFolder, LogDir, PartitionFolder, StorageError};
 use klog_meta::Image;
+use klog_replica::Unopened;
 
 /// A partition of a topic on this node.
 #[derive(Clone, Debug)]
@@ -96,13 +97,8 @@ pub struct Partitions {
     open_counts: Vec<AtomicUsize>,
     /// The applied metadata image. The lock lets one change happen at a time.
     applied: Mutex<Image>,
-    /// Partitions that could not be opened on a full disk, with their directories. They are
-    /// retried.
-    disk_full: Mutex<HashMap<(TopicId, usize), usize>>,
-    /// Partitions whose log is damaged while other brokers are in sync, with their directories.
-    damaged: Mutex<HashMap<(TopicId, usize), usize>>,
-    /// Partitions whose log is gone, and that wait for a leader to copy it from.
-    lost: Mutex<HashSet<(TopicId, usize)>>,
+    /// The replicas whose log is not open, and may be later.
+    unopened: Mutex<HashMap<(TopicId, usize), Unopened>>,
     /// Topics deleted since the last checkpoints were written.
     recently_deleted: Mutex<HashSet<TopicName>>,
     /// Keeps an older checkpoint from replacing a newer one.
@@ -158,9 +154,7 @@ impl Partitions {
             deleted_folders: Mutex::default(),
             trash: Mutex::new(trash),
             applied: Mutex::default(),
-            disk_full: Mutex::default(),
-            damaged: Mutex::default(),
-            lost: Mutex::default(),
+            unopened: Mutex::default(),
             recently_deleted: Mutex::default(),
             checkpointing: Mutex::default(),
             recovery: Mutex::default(),

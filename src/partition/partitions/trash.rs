@@ -9,6 +9,7 @@ use crate::local::Partition;
 use klog_base::{Millis, PartitionIndex, TopicId, TopicPartition, with_causes};
 use klog_log::{LogOffsets, TrashFolder};
 use klog_meta::{Image, Topic};
+use klog_replica::Cause;
 
 /// A broker outwaits the controller, whose clock may differ. It cannot wait for the entry's removal,
 /// because a controller of Apache Kafka may have taken over.
@@ -92,7 +93,7 @@ impl Partitions {
         let expected = image.trash_entry(topic.id).map_or(0, |entry| entry.partitions());
         for at in (0..expected).filter(|at| is_here(*at as i32) && !self.is_dir_missing) {
             if !self.found_folders.lock().contains_key(&id(at as i32)) {
-                self.lost.lock().insert((topic.id, at));
+                self.note_unopened(topic, at, Cause::Lost);
             }
         }
         !by_dir.is_empty()

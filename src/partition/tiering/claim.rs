@@ -18,6 +18,9 @@ impl Tiering {
     /// Waits until this node may write to the bucket. The first call starts the task that keeps the
     /// claim.
     pub async fn claim(self: &Arc<Tiering>) -> Result<(), RemoteError> {
+        if self.only_reads {
+            return Err(RemoteError::OfOriginal { url: self.folder.url().to_string() });
+        }
         let start = || {
             let (sender, receiver) = watch::channel(None);
             self.spawn(self.clone().keep_claim(sender));

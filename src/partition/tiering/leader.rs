@@ -67,6 +67,29 @@ impl TieredReplica {
         is_current.then_some(()).ok_or(RemoteError::Outdated)
     }
 
+    /// Lets the leader of this epoch serve. An empty log continues at `end`, after the bucket's records.
+    pub(super) fn continue_after(
+        &self,
+        epoch: LeaderEpoch,
+        end: Offset,
+    ) -> Result<(), RemoteError> {
+        let now = self.tiering.os.clock.now();
+        self.with_log(|replica| {
+            if replica.leader_epoch() != epoch {
+                return Ok(());
+            }
+            if replica.awaits_bucket() && end > Offset::ZERO {
+                // Producer ids of a restored topic belong to another cluster.
+                let begun = replica.log.begin_behind_bucket(end, None, now);
+                self.partition.truncated(replica);
+                begun.and_then(|()| replica.log.begin_epoch(epoch))?;
+                tracing::info!(partition = %self.partition.id, %end, "the empty log continues behind the records in the bucket");
+            }
+            replica.log.set_bucket_opened_in(epoch);
+            Ok::<_, StorageError>(())
+        })
+    }
+
     /// The archive of this epoch, with its manifest. `gives_up_bucket` accepts a lost manifest.
     async fn open(
         &self,
@@ -89,21 +112,7 @@ impl TieredReplica {
         let local = LocalLog { gives_up_bucket, ..self.local_log(epoch)? };
         let manifest = archive.open(&local, |offset| self.crc_at(offset)).await?;
         self.publish(manifest.clone());
-        let (end, now) = (manifest.end(), self.tiering.os.clock.now());
-        self.with_log(|replica| {
-            if replica.leader_epoch() != epoch {
-                return Ok(());
-            }
-            if replica.awaits_bucket() && end > Offset::ZERO {
-                // Producer ids of a restored topic belong to another cluster.
-                let begun = replica.log.begin_behind_bucket(end, None, now);
-                self.partition.truncated(replica);
-                begun.and_then(|()| replica.log.begin_epoch(epoch))?;
-                tracing::info!(partition = %self.partition.id, start = manifest.start, %end, "the empty log continues behind the records in the bucket");
-            }
-            replica.log.set_bucket_opened_in(epoch);
-            Ok::<_, StorageError>(())
-        })?;
+        self.continue_after(epoch, manifest.end())?;
         self.committed(epoch, manifest)?;
         self.partition.wake();
         Ok(archive)

@@ -52,10 +52,20 @@ pub struct TieringStats {
     pub damage: Counter,
 }
 
+/// The cluster whose folder in the bucket a node uses, by its id.
+#[derive(Clone, Copy, Debug)]
+pub enum FolderOwner<'a> {
+    Own(&'a str),
+    /// The node's cluster is a copy of this one.
+    Original(&'a str),
+}
+
 #[derive(Debug)]
 pub struct Tiering {
     /// The folder of this cluster.
     pub folder: RemoteFolder,
+    /// Whether the folder is that of the cluster that this one is a copy of.
+    pub only_reads: bool,
     pub reader: Arc<Reader>,
     pub stats: TieringStats,
     config: RemoteConfig,
@@ -107,7 +117,7 @@ impl Tiering {
     pub fn new(
         (config, os, tasks): (&BrokerConfig, &Os, &Tasks),
         bucket: &RemoteFolder,
-        cluster_id: &str,
+        owner: FolderOwner<'_>,
         partitions: Arc<Partitions>,
     ) -> std::io::Result<Arc<Tiering>> {
         let threads = std::thread::available_parallelism().map_or(1, usize::from).min(4);
@@ -123,8 +133,10 @@ impl Tiering {
             .enable_all()
             .build()?;
         let quota = || Mutex::new(ReplicationQuota::new(QUOTA_WINDOWS.0, QUOTA_WINDOWS.1));
+        let (FolderOwner::Own(cluster_id) | FolderOwner::Original(cluster_id)) = owner;
         Ok(Arc::new(Tiering {
             folder: cluster_folder(bucket, cluster_id),
+            only_reads: matches!(owner, FolderOwner::Original(_)),
             reader: Reader::new(config.remote.cache_bytes, runtime.handle()),
             stats: TieringStats::default(),
             config: config.remote.clone(),

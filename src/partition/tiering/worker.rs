@@ -31,6 +31,7 @@ pub(super) async fn run(replica: TieredReplica) {
         }
         let done = match partition.leads() {
             _ if partition.is_damaged() => Ok(false),
+            _ if tiering.only_reads => replica.read_only().await.map(|()| false),
             true => replica.lead(round % ROUNDS_PER_SWEEP == 0).await,
             false => replica.follow().await.map(|()| false),
         };
@@ -57,6 +58,15 @@ pub(super) async fn run(replica: TieredReplica) {
 }
 
 impl TieredReplica {
+    /// The round of a replica in a copy of a cluster. Local segments stay: the original may delete its
+    /// objects at any time.
+    async fn read_only(&self) -> Result<(), RemoteError> {
+        let (epoch, end) = (self.partition.leader_epoch(), self.refresh().await?.end());
+        self.continue_after(epoch, end)?;
+        self.partition.wake();
+        Ok(())
+    }
+
     /// Deletes the local segments that are uploaded and beyond local retention.
     pub(super) fn delete_local_copies(&self) -> Result<(), RemoteError> {
         let mut deletion = Deletion::from(self.partition.log().start());

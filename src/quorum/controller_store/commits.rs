@@ -24,19 +24,29 @@ impl Member {
         }
         let epoch = self.raft.epoch();
         let mut decisions = Decisions::new(self.image.clone());
-        let first = first_records(&self.image, &self.formatted, self.min_isr);
+        let fork = |image: &Image| self.fork_if_copy(image);
+        let first = first_records(&self.image, &self.formatted, self.min_isr, &fork);
         let mut appended = Vec::new();
         for records in in_batches(first) {
-            let (image, batch) = self.log.append(decisions.newest(), &records, epoch)?;
+            let (image, batch) =
+                self.with_room(|log| log.append(decisions.newest(), &records, epoch))?;
             decisions.add(batch.end, Some(image), None);
             appended.push(batch);
         }
+        self.fork_end = Some(appended.last().map_or(self.applied, |batch| batch.end));
+        self.confirm_fork();
         if let Some(records) = self.changeable_voters(decisions.newest()) {
             appended.push(self.log.append_control(&records, epoch)?);
         }
         self.decisions = Some(decisions);
         self.active_epoch.send_replace(Some(epoch.get()));
         Ok((!appended.is_empty()).then_some(Input::Appended(appended)))
+    }
+
+    fn confirm_fork(&mut self) {
+        if self.fork_end.take_if(|end| *end <= self.applied).is_some() {
+            self.memory.confirm();
+        }
     }
 
     /// The records with which the only controller lets others join. Kafka before 3.9 cannot read them, and
@@ -132,6 +142,7 @@ impl Member {
         if let Some(image) = committed.changed {
             self.image = image;
         }
+        self.confirm_fork();
         for (reply, answer) in committed.answers {
             let _ = reply.send(Decided::Here(Ok(answer))); // the caller may have gone
         }

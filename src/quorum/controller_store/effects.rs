@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::member::Member;
+use crate::metadata_log::MetadataLog;
 use crate::{StartError, snapshot};
 use klog_base::{ErrorCode, with_causes};
 use klog_meta::Image;
@@ -46,8 +47,9 @@ impl Member {
         match effect {
             Effect::Save(election) => {
                 let voters = self.raft.voters();
-                let ids = voters.latest().iter().map(|voter| voter.id);
-                self.log.save_election(&election, voters.kraft_version(), ids)?;
+                let ids = Vec::from_iter(voters.latest().iter().map(|voter| voter.id));
+                let version = voters.kraft_version();
+                self.with_room(|log| Ok(log.save_election(&election, version, ids.clone())?))?;
             }
             Effect::Send { id, address, request } => self.peers.send(id, address, request),
             Effect::Reply { caller, response, read } => {
@@ -59,7 +61,8 @@ impl Member {
             }
             Effect::HangUp(caller) => drop(self.callers.remove(&caller)),
             Effect::AppendControl(records) => {
-                let appended = self.log.append_control(&records, self.raft.epoch())?;
+                let epoch = self.raft.epoch();
+                let appended = self.with_room(|log| log.append_control(&records, epoch))?;
                 inputs.push_back(Input::Appended(vec![appended]));
             }
             Effect::AppendFetched { records, epoch } => {
@@ -90,8 +93,8 @@ impl Member {
             }
             Effect::Rejoined => {
                 self.memory.set_rejoining(false)?;
-                self.memory.confirm();
                 if self.raft.leader().is_none() {
+                    self.memory.confirm();
                     tracing::info!("copied the cluster's metadata from the active controller");
                 }
             }
@@ -102,6 +105,23 @@ impl Member {
             }
         }
         Ok(())
+    }
+
+    /// Repeats a write that the quorum cannot do without, until the disk has room. Meanwhile the node
+    /// serves its partitions.
+    pub(super) fn with_room<T>(
+        &mut self,
+        write: impl Fn(&mut MetadataLog) -> Result<T, StartError>,
+    ) -> Result<T, StartError> {
+        loop {
+            let waits = self.waits_for_room
+                && self.raft.voters().latest().len() > 1
+                && !self.published.is_stopping.load(Ordering::Relaxed);
+            match write(&mut self.log) {
+                Err(error) if error.is_no_room() && waits => drop(self.pause_after(error)?),
+                done => return done,
+            }
+        }
     }
 
     /// Fetched records that cannot be written are fetched again, after a pause.
@@ -165,6 +185,8 @@ impl Member {
 
     fn change_role(&mut self, status: Status) {
         self.active_epoch.send_if_modified(|epoch| epoch.take().is_some());
+        // The next leader may remove the records of a fork.
+        self.fork_end = None;
         if let Some(decisions) = self.decisions.take() {
             decisions.abandon();
         }

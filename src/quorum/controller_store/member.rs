@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::BytesMut;
 use tokio::sync::{oneshot, watch};
 
+use super::branches::Origin;
 use super::decisions::Decisions;
 use super::{Arrival, Decided, Message, QuorumSettings, quorum_view};
 use crate::load::Loaded;
@@ -17,7 +18,7 @@ use crate::peers::{PeerEvent, Peers};
 use crate::published::Published;
 use crate::start_error::end_process;
 use crate::{StartError, SubmitError, TWIN};
-use klog_base::{LeaderEpoch, Offset, Protection, with_causes};
+use klog_base::{LeaderEpoch, Offset, Protection, quoted, with_causes};
 use klog_log::LogDir;
 use klog_meta::{Image, MetadataRecord};
 use klog_os::{Os, steady_ms};
@@ -33,6 +34,12 @@ pub struct Member {
     pub(super) os: Os,
     node: i32,
     twin_warning_ms: i64,
+    pub(super) fetch_timeout_ms: i64,
+    pub(super) origin: Origin,
+    /// The directory stays a copy until the records of its fork are committed, up to this offset.
+    pub(super) fork_end: Option<Offset>,
+    /// Whether a full disk makes the node wait. During the start it is an error.
+    pub(super) waits_for_room: bool,
     pub(super) raft: Raft,
     pub(super) log: MetadataLog,
     pub(super) memory: Memory,
@@ -69,7 +76,7 @@ impl Member {
     pub fn start(
         os: &Os,
         dir: &LogDir,
-        settings: QuorumSettings,
+        (settings, origin): (QuorumSettings, Origin),
         (published, active_epoch, inbox): (
             Arc<Published>,
             watch::Sender<Option<i32>>,
@@ -96,8 +103,9 @@ impl Member {
         })?;
         if memory.is_copy() && loaded.voters.latest().len() > 1 {
             tracing::warn!(
-                "{} is a copy, and may lack metadata: this node votes only once it has heard all other controllers. If some are lost for good, `klog cluster recover` goes on with one",
-                dir.folder().display()
+                "{} is a copy, and may lack metadata: this node votes only once it has heard all other controllers. If the directory was only moved, stop the node, and run `klog cluster recover --moved --data-dir {}`. If some controllers are lost for good, `klog cluster recover` goes on with one",
+                dir.folder().display(),
+                quoted(dir.folder())
             );
         }
         let stored = Stored {
@@ -116,6 +124,10 @@ impl Member {
             os: os.clone(),
             node: settings.node.get(),
             twin_warning_ms: steady_ms() + 3 * settings.config.fetch_ms,
+            fetch_timeout_ms: settings.config.fetch_ms,
+            origin,
+            fork_end: None,
+            waits_for_room: false,
             raft: Raft::new(settings.raft(own), stored, seed, steady_ms()),
             log,
             memory,
@@ -136,6 +148,7 @@ impl Member {
         };
         member.published.apply(Some(&member.image), member.applied.get());
         member.step(Input::Time)?;
+        member.waits_for_room = true;
         Ok(member)
     }
 
@@ -190,6 +203,8 @@ impl Member {
         for message in messages {
             match message {
                 Message::Decide(command, reply) => commands.push((command, reply)),
+                Message::Serve(request, _) if self.is_call_of_parent(&request) => {}
+                Message::Admit => self.step(Input::Admitted)?,
                 Message::Serve(request, reply) => {
                     let caller = self.add_caller(reply);
                     self.step(Input::Request { caller, request })?;

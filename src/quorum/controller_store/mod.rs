@@ -5,6 +5,7 @@
 //! Only the active controller, the leader of the quorum, decides. A node that is alone is the only
 //! voter, and leads at once.
 
+mod branches;
 mod commits;
 mod decisions;
 mod effects;
@@ -27,9 +28,10 @@ use super::published::Published;
 use super::start_error::StartError;
 use super::{MetadataStore, Status, SubmitError, Submitted};
 use crate::peers::PeerEvent;
+use branches::Origin;
 use klog_base::{ErrorCode, TopicId};
 use klog_log::{LogDir, StorageError};
-use klog_meta::{Answer, Command, Refused};
+use klog_meta::{Answer, ClusterCommand, Command, Refused};
 use klog_os::Os;
 use klog_raft::{QuorumIdentity, Request, Response};
 use member::Member;
@@ -46,6 +48,7 @@ pub struct ControllerStore {
     inbox: Mutex<Option<mpsc::Sender<Message>>>,
     thread: Mutex<Option<JoinHandle<()>>>,
     identity: Arc<QuorumIdentity>,
+    origin: Origin,
     /// `None` for a node that is alone.
     controller: Option<Arc<ControllerLink>>,
 }
@@ -57,6 +60,7 @@ enum Message {
     /// the connection has to be closed.
     Serve(Request, oneshot::Sender<Response>),
     Peer(PeerEvent),
+    Admit,
     Describe(oneshot::Sender<QuorumView>),
     RaiseVersion {
         validate_only: bool,
@@ -101,7 +105,12 @@ impl ControllerStore {
         let (node, directory_id) = (settings.node.get(), settings.directory_id);
         let is_in_cluster = settings.serves_others();
         let shared = (published.clone(), term, inbox.clone());
-        let member = Member::start(os, dir, settings, shared);
+        let origin = Origin {
+            cluster_id: settings.cluster_id.clone(),
+            is_single_node: !is_in_cluster,
+            copy_of: super::copy_of(&*os.disk, dir.folder()),
+        };
+        let member = Member::start(os, dir, (settings, origin.clone()), shared);
         let member = member.map_err(|error| error.in_folder(dir.folder()))?;
         let thread = std::thread::Builder::new()
             .name("metadata".into())
@@ -123,6 +132,7 @@ impl ControllerStore {
             inbox: Mutex::new(Some(inbox)),
             thread: Mutex::new(Some(thread)),
             identity,
+            origin,
             controller,
         })
     }
@@ -135,6 +145,33 @@ impl ControllerStore {
     /// Changes whenever this node becomes the active controller, or ceases to be it.
     pub fn terms(&self) -> watch::Receiver<Option<i32>> {
         self.active_epoch.clone()
+    }
+
+    /// Lets this node join the voters, or change its address among them. The caller has found that no
+    /// other running node has its id.
+    pub fn admit(&self) {
+        let _ = self.send(Message::Admit); // the node may be stopping
+    }
+
+    /// The id of the cluster that this one is a copy of.
+    pub fn copy_of(&self) -> Option<&str> {
+        self.origin.copy_of.as_deref()
+    }
+
+    /// Begins a generation, because a broker has seen metadata that this active controller lacks.
+    ///
+    /// # Errors
+    /// See [`SubmitError`].
+    pub async fn fork(&self) -> Result<(), SubmitError> {
+        let epoch = self.active_epoch().ok_or_else(not_active)?;
+        let fork = Box::new(self.origin.fork(&self.os, epoch, self.applied()));
+        self.submit(Command::Cluster(ClusterCommand::Fork(fork))).await.map(drop)
+    }
+
+    /// The leader of the parent generation, if it has called this node for so long without a pause.
+    pub fn parent_calling_for(&self, ms: i64) -> Option<i32> {
+        let calls = (*self.published.parent_calls.lock())?;
+        (calls.last_ms - calls.first_ms >= ms).then_some(calls.leader)
     }
 
     /// This node's id.
@@ -209,6 +246,7 @@ impl ControllerStore {
     }
 
     fn end(&self, hands_over: bool) {
+        self.published.is_stopping.store(true, Ordering::Relaxed);
         let _ = self.send(Message::Stop { hands_over }); // the thread may have ended
         self.inbox.lock().take();
         if let Some(thread) = self.thread.lock().take() {

@@ -17,6 +17,10 @@ pub struct QuorumView {
     pub is_empty: bool,
     /// Whether this node still has to copy the log before it votes.
     pub is_rejoining: bool,
+    /// Whether this node is a voter by a committed record, and has the log.
+    pub votes: bool,
+    /// Whether this node is a copy, and votes only once it has heard all other voters.
+    pub is_doubted: bool,
 }
 
 /// A replica of the metadata log. Only the leader knows more than its key; -1 stands for unknown
@@ -56,6 +60,10 @@ pub fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
         epoch: status.epoch.get(),
         is_empty: raft.log().end() == Offset::ZERO && !raft.is_rejoining(),
         is_rejoining: raft.is_rejoining(),
+        votes: raft.is_voter()
+            && raft.voters().latest_offset() < Some(raft.high_watermark())
+            && !raft.is_rejoining(),
+        is_doubted: raft.is_doubted(),
         high_watermark: raft.high_watermark().get(),
         voters: voters.iter().map(voter).collect(),
         observers: replicas.iter().filter(|it| !voters.contains(&it.key)).map(seen).collect(),

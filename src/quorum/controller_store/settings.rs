@@ -46,6 +46,8 @@ pub struct QuorumSettings {
     pub arrival: Arrival,
     /// Whether to probe the machine of a silent leader. A configured fetch timeout wins.
     pub probes_machines: bool,
+    /// See [`super::ControllerStore::admit`].
+    pub awaits_admission: bool,
 }
 
 impl QuorumSettings {
@@ -58,6 +60,7 @@ impl QuorumSettings {
             endpoints: Vec::new(),
             config: QuorumConfig::default(),
             probes_machines: false,
+            awaits_admission: false,
             others: Vec::new(),
             snapshot_bytes,
             connection: ConnectionSettings::default(),
@@ -129,6 +132,7 @@ impl QuorumSettings {
             bootstrap_servers: self.others.iter().map(address).collect(),
             auto_join: self.config.auto_join,
             joins_in_pairs: self.config.joins_in_pairs,
+            awaits_admission: self.awaits_admission,
             election_timeout_ms: self.config.election_ms.max(1),
             election_backoff_max_ms: self.config.election_backoff_ms,
             fetch_timeout_ms: self.config.fetch_ms,

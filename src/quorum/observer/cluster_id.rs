@@ -12,7 +12,7 @@ pub async fn find(controllers: &[String], settings: &ConnectionSettings) -> Stri
     loop {
         for address in controllers {
             // A controller that waits for the other founders has no id yet.
-            let id = ask(address, settings).await.map(|response| response.cluster_id);
+            let id = ask(address, settings, None).await.map(|response| response.cluster_id);
             if let Some(id) = id.ok().filter(|id| !id.is_empty()) {
                 return id.to_string();
             }

@@ -128,6 +128,7 @@ impl Node {
             bootstrap_servers: vec![address(host, 1), address(host, 2)],
             auto_join: shared.settings.auto_join,
             joins_in_pairs: shared.settings.nodes == 5,
+            awaits_admission: false,
             election_timeout_ms: timeout_ms,
             election_backoff_max_ms: timeout_ms,
             fetch_timeout_ms: 2 * timeout_ms,

@@ -24,3 +24,23 @@ fn fixed_voters_survive_a_rollback_and_a_full_disk() {
 fn brokers_survive_changes_while_they_are_away() {
     take(Kind::Separate, &["log directory removed", "topic made again", "compacted while away"]);
 }
+
+#[test]
+fn forks_and_copies_stay_apart_from_their_cluster() {
+    take(Kind::Peers, &["backup beside the original", "recovered twice"]);
+}
+
+#[test]
+fn restored_controllers_give_no_producer_id_twice() {
+    take(Kind::Separate, &["controllers restored"]);
+}
+
+#[test]
+fn directory_and_address_decide_on_the_id_of_a_node() {
+    take(Kind::Peers, &["list reordered", "removed node restarts", "replaced machine boots"]);
+}
+
+#[test]
+fn cluster_survives_what_klog_allows_and_full_disks() {
+    take(Kind::Peers, &["stopped when allowed", "removed beside a lost one", "all disks full"]);
+}

@@ -5,4 +5,5 @@ mod identity;
 mod matrix;
 mod recipes;
 mod replicas;
+mod routine;
 mod toolkit;

@@ -28,7 +28,7 @@ pub fn twin(site: &mut Site) {
         }
     };
     site.run(twin, &options);
-    let (_, said) = site.outcome(twin, "another node has this node.id");
+    let (_, said) = site.outcome(twin, "is retired");
     assert!(said.contains("node.id") || said.contains("copied from"), "{said}");
     let _ = fs::remove_dir_all(site.dir(twin)); // the node may have made none
 }
@@ -116,16 +116,7 @@ pub fn all_addresses(site: &mut Site) {
     }
     match matches!(site.kind, Kind::Voters | Kind::Separate) && !site.has_lost_majority {
         true => site.all_up(),
-        false => {
-            let size = |node: &usize| {
-                let files = fs::read_dir(site.folder(*node, "__cluster_metadata-0")).unwrap();
-                let logs = files
-                    .map(|it| it.unwrap().path())
-                    .filter(|it| it.extension() == Some("log".as_ref()));
-                logs.map(|log| fs::metadata(log).unwrap().len()).sum::<u64>()
-            };
-            recover(site, site.controllers().into_iter().max_by_key(size).unwrap());
-        }
+        false => recover(site, site.longest_controller()),
     }
 }
 

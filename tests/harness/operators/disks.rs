@@ -190,9 +190,10 @@ pub fn swap(site: &mut Site) {
     swap(site);
     both.iter().for_each(|(node, options)| site.run(*node, options));
     for node in [one, other] {
-        // A node of --join takes its id from the disk.
+        // A node of --peers or --join takes its id from the disk.
         let (has_refused, said) = site.outcome(node, "waiting");
-        assert!(has_refused && said.contains("--node-id") || site.kind == Kind::Joined, "{said}");
+        let has_own_id = matches!(site.kind, Kind::Joined | Kind::Peers | Kind::Grown);
+        assert!(has_refused && said.contains("--node-id") || has_own_id, "{said}");
     }
     swap(site);
     site.all_up();
@@ -255,9 +256,13 @@ pub fn lose_majority(site: &mut Site) {
 
 /// Lets one stopped controller go on alone, and starts the others.
 pub fn recover(site: &mut Site, survivor: usize) {
+    recover_alone(site, survivor);
+    site.all_up();
+}
+
+pub fn recover_alone(site: &mut Site, survivor: usize) {
     let mut recover = checkout::klog();
     recover.args(["cluster", "recover", "--yes", "--data-dir"]).arg(site.dir(survivor));
     run(&mut recover, b"", PATIENCE).output();
     (site.first, site.has_lost_majority) = (survivor, true);
-    site.all_up();
 }

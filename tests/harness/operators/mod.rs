@@ -3,6 +3,7 @@
 
 mod changes;
 mod disks;
+mod history;
 mod load;
 mod partitions;
 pub mod site;
@@ -20,6 +21,7 @@ pub struct Action {
 
 pub const ALL: &[Kind] = &[Peers, Voters, Joined, Grown, Separate, Mixed];
 const KLOG: &[Kind] = &[Peers, Voters, Joined, Grown, Separate];
+const LISTED: &[Kind] = &[Peers, Grown];
 const FIXED: &[Kind] = &[Voters, Separate, Mixed];
 const COMBINED: &[Kind] = &[Peers, Voters, Joined, Grown];
 
@@ -53,6 +55,16 @@ pub const ACTIONS: &[Action] = &[
     action(10, "compacted while away",      ALL,               partitions::compact_while_away),
     action(11, "full disk of a leader",     COMBINED,          partitions::fill_disk),
     action(12, "below min.insync.replicas", ALL,               partitions::stay_below_min_isr),
+    action(14, "recovered needlessly",      KLOG,              history::recover_needlessly),
+    action(14, "recovered twice",           &[Peers, Grown, Voters, Separate], history::recover_twice),
+    action(14, "controllers restored",      &[Separate],       history::restore_controllers),
+    action(14, "backup beside the original", LISTED,           history::try_backup),
+    action(15, "list reordered",            LISTED,            history::reorder_peers),
+    action(15, "removed node restarts",     &[Peers, Grown, Joined], history::restart_removed),
+    action(15, "replaced machine boots",    LISTED,            history::boot_replaced),
+    action(16, "stopped when allowed",      KLOG,              history::stop_when_allowed),
+    action(16, "removed beside a lost one", &[Peers, Grown, Joined], history::remove_beside_a_lost_voter),
+    action(17, "all disks full",            COMBINED,          partitions::fill_all_disks),
 ];
 
 const fn action(

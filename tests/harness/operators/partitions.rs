@@ -1,6 +1,7 @@
 //! Actions on a topic of their own, beside the load.
 
 use std::fs::{self, File};
+use std::io::BufRead as _;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -162,9 +163,8 @@ impl Drop for Mounted {
     }
 }
 
-pub fn fill_disk(site: &mut Site) {
-    let [node, other] = pair(site);
-    let third = BROKERS.into_iter().find(|it| ![node, other].contains(it)).unwrap();
+/// Restarts a node on a small disk.
+fn mount_small_disk(site: &mut Site, node: usize) -> Mounted {
     site.stop(node);
     let (dir, copy) = (site.dir(node), site.back_up(node));
     let mut mount = Command::new("mount");
@@ -173,6 +173,21 @@ pub fn fill_disk(site: &mut Site) {
     run(Command::new("cp").arg("-aT").args([&copy, &dir]), b"", PATIENCE).output();
     site.up(node);
     site.heal();
+    mounted
+}
+
+fn unmount(site: &mut Site, node: usize, mounted: Mounted) {
+    site.stop(node);
+    let copy = site.back_up(node);
+    drop(mounted);
+    site.restore(node, &copy);
+    site.up(node);
+}
+
+pub fn fill_disk(site: &mut Site) {
+    let [node, other] = pair(site);
+    let third = BROKERS.into_iter().find(|it| ![node, other].contains(it)).unwrap();
+    let (dir, mounted) = (site.dir(node), mount_small_disk(site, node));
     create(site, &[node, other, third], "");
     site.write(10);
     // The first time, the node may find room in its trash.
@@ -186,11 +201,45 @@ pub fn fill_disk(site: &mut Site) {
     site.heal();
     assert_records(site, site.written);
     delete(site);
-    site.stop(node);
-    let copy = site.back_up(node);
-    drop(mounted);
-    site.restore(node, &copy);
+    unmount(site, node, mounted);
+}
+
+/// A topic fills all disks. Reads go on through an election, and deleting the topic makes room.
+pub fn fill_all_disks(site: &mut Site) {
+    let mounted = BROKERS.map(|node| mount_small_disk(site, node));
+    create(site, &BROKERS, "");
+    site.write(10);
+    site.klog("topics create large -p 3 -r 3").text();
+    let megabyte = format!("{}\n", "x".repeat(999)).repeat(1000);
+    site.klog_with("produce large", megabyte.repeat(8).as_bytes()).text();
+    for node in BROKERS {
+        let other = site.dir(node).join("other");
+        assert!(fs::write(other, vec![1; 96 << 20]).is_err(), "the disk is full");
+    }
+    site.klog_with(
+        "produce large -X delivery.timeout.ms=3000 -X request.timeout.ms=2000",
+        megabyte.as_bytes(),
+    );
+    let status = site.klog("cluster");
+    assert!(!status.ok && status.stderr.contains("has a full disk"), "{status:?}");
+    let controller = site.json("cluster")[0]["controller"].as_u64().unwrap() as usize;
+    let node = BROKERS.into_iter().find(|node| site.id(*node) == Some(controller)).unwrap();
+    site.kill(node);
+    until("the records can be read", || {
+        (site.klog("consume t -e").stdout.lines().count() == 10).then_some(())
+    });
     site.up(node);
+    until("the topic is deleted", || {
+        site.klog("topics delete large --yes --if-exists").ok.then_some(())
+    });
+    site.heal();
+    site.until_written();
+    delete(site);
+    for (node, mounted) in BROKERS.into_iter().zip(mounted) {
+        fs::remove_file(site.dir(node).join("other")).unwrap();
+        unmount(site, node, mounted);
+        site.heal();
+    }
 }
 
 pub fn stay_below_min_isr(site: &mut Site) {

@@ -96,6 +96,10 @@ impl Site {
                 site.until_listening(node);
             }
         }
+        if kind == Kind::Peers && site.program.as_os_str() == checkout::binary() {
+            site.until_listening(1);
+            assert_eq!(site.voter_ids().len(), 3, "the cluster serves before its controllers vote");
+        }
         site.heal();
         if kind == Kind::Grown {
             site.klog(&format!("topics alter {} -r 3", load::TOPIC)).text();
@@ -138,6 +142,17 @@ impl Site {
 
     pub fn controllers(&self) -> [usize; 3] {
         if self.kind == Kind::Separate { [4, 5, 6] } else { BROKERS }
+    }
+
+    /// The controller with the most metadata.
+    pub fn longest_controller(&self) -> usize {
+        let size = |node: &usize| {
+            let files = fs::read_dir(self.folder(*node, "__cluster_metadata-0")).unwrap();
+            let paths = files.map(|file| file.unwrap().path());
+            let logs = paths.filter(|path| path.extension() == Some("log".as_ref()));
+            logs.map(|log| fs::metadata(log).unwrap().len()).sum::<u64>()
+        };
+        self.controllers().into_iter().max_by_key(size).unwrap()
     }
 
     pub fn members(&self) -> Vec<usize> {

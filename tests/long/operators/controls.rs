@@ -50,3 +50,23 @@ fn missing_protection_by_comparisons_is_found() {
 fn missing_protection_of_committed_records_is_found() {
     assert_found("CommittedRecords", "Peers/rolled back, alone", &["records are lost"]);
 }
+
+#[test]
+fn missing_protection_against_branches_is_found() {
+    assert_found("Branches", "Peers/recovered twice", &["there are two clusters"]);
+}
+
+#[test]
+fn missing_protection_of_the_counters_is_found() {
+    assert_found("Counters", "Separate/controllers restored", &["records are lost"]);
+}
+
+#[test]
+fn missing_protection_by_retirement_is_found() {
+    assert_found("Retirement", "Peers/removed node restarts", &["a retired node is back"]);
+}
+
+#[test]
+fn missing_protection_of_the_first_voters_is_found() {
+    assert_found("FirstVoters", "Peers/list reordered", &["serves before its controllers vote"]);
+}

@@ -25,7 +25,8 @@ pub struct Args {
     /// Give each partition without a leader to the running replica with the most records
     ///
     /// Records that only stopped replicas have are lost. If those return, klog's brokers keep the records
-    /// in a folder that ends with -stray.
+    /// in a folder that ends with -stray. If all running replicas have lost their disks, the partition
+    /// begins empty.
     #[arg(long)]
     unclean: bool,
     #[command(flatten)]
@@ -159,13 +160,19 @@ async fn longest(
     running: &[i32],
 ) -> Option<(i32, i64)> {
     let mut ends = Vec::new();
-    for broker in partition.replicas.iter().filter(|id| running.contains(id)) {
+    for broker in partition
+        .replicas
+        .iter()
+        .filter(|id| running.contains(id) && !partition.offline.contains(id))
+    {
         match admin.end_of_replica(*broker, topic, *number).await {
             Ok(end) => ends.push((*broker, end)),
             Err(error) => tracing::warn!("node {broker} does not tell its end: {error}"),
         }
     }
-    ends.into_iter().min_by_key(|(_, end)| Reverse(*end))
+    // A running broker whose replica is offline has lost it, and begins an empty one.
+    let lost = partition.offline.iter().find(|id| running.contains(id)).map(|id| (*id, 0));
+    ends.into_iter().min_by_key(|(_, end)| Reverse(*end)).or(lost)
 }
 
 /// Makes the chosen replicas the first ones, or restores their order.

@@ -1,5 +1,6 @@
 //! `klog cluster`
 
+mod can_stop;
 mod configs;
 mod disks;
 mod elect;
@@ -36,6 +37,12 @@ pub struct Args {
     /// Wait until nothing is wrong, for example between two restarts [default: 10m]
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "10m", value_parser = values::duration)]
     wait: Option<Duration>,
+    /// Check that the quorum and all partitions survive a stop of this node now
+    ///
+    /// Otherwise klog lists what would stop, and the exit code is 1. With --wait, it waits until the node
+    /// can stop.
+    #[arg(long, value_name = "NODE", value_parser = clap::value_parser!(i32).range(0..))]
+    can_stop: Option<i32>,
     #[command(flatten)]
     common: Common,
 }
@@ -62,7 +69,10 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     match args.command {
-        None => status::run(&args.common, args.wait).await,
+        None => match args.can_stop {
+            Some(node) => can_stop::run(&args.common, node, args.wait).await,
+            None => status::run(&args.common, args.wait).await,
+        },
         Some(Command::Configs(args)) => configs::run(args).await,
         Some(Command::Features(args)) => features::run(args).await,
         Some(Command::Quorum(args)) => quorum::run(args).await,

@@ -21,30 +21,100 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// Stop all controllers first. If several are left, select the one whose metadata log ends last:
 /// --dry-run shows it. Changes of topics, configs and users that only the others knew are lost. The
 /// command touches no partition, and keeps a copy of the metadata log. Controllers that return later
-/// follow this one, or stop if they know more.
+/// follow this one, or stop if they know more. Run it on one node only.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog cluster recover --data-dir /var/lib/klog --dry-run
-  klog cluster recover --data-dir /var/lib/klog --yes")]
+  klog cluster recover --data-dir /var/lib/klog --yes
+  klog cluster recover --data-dir /restored/klog --as-copy --yes
+  klog cluster recover --data-dir /mnt/new/klog --moved")]
 pub struct Args {
     /// The directory with the controller's metadata log
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
+    /// Make restored directories a cluster of their own, which can run beside the original
+    ///
+    /// The copy gets a new cluster id, calls only the addresses that its nodes are given, and only reads
+    /// the original's bucket. Run this on one restored controller, and start that one first: the other
+    /// restored nodes join it.
+    #[arg(long)]
+    as_copy: bool,
+    /// Say that this copied directory is the only one, and has not lost anything
+    ///
+    /// The controller then votes without waiting for all others. Never use this for a backup.
+    #[arg(long, conflicts_with = "as_copy")]
+    moved: bool,
     #[command(flatten)]
     destroy: Destroy,
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
-    let survivor = Survivor::open(&Os::real(), &args.data_dir).map_err(|error| match error {
+    let survivor = match Survivor::open(&Os::real(), &args.data_dir) {
+        Err(SurvivorError::Empty(_)) if args.as_copy => return mark_broker(&args),
+        opened => opened.map_err(explain)?,
+    };
+    let (node, end, cluster) = (survivor.node(), survivor.end, survivor.cluster_id());
+    message(format!("node {node} of cluster {cluster} has the metadata up to offset {end}"));
+    match args {
+        Args { as_copy: true, .. } => become_copy(survivor, &args).await,
+        Args { moved: true, .. } => confirm_move(&survivor, &args),
+        _ => take_over(survivor, &args).await,
+    }
+}
+
+fn explain(error: SurvivorError) -> anyhow::Error {
+    match error {
         SurvivorError::Dir(LogDirError::InUse { .. }) => advise(error, "stop the node first"),
         SurvivorError::Empty(_) => advise(error, "--data-dir takes the directory of a controller"),
         error => error.into(),
-    })?;
-    let (node, end) = (survivor.node(), survivor.end);
-    message(format!(
-        "node {node} of cluster {} has the metadata up to offset {end}",
-        survivor.cluster_id
-    ));
+    }
+}
+
+async fn become_copy(survivor: Survivor, args: &Args) -> anyhow::Result<()> {
+    let (folder, original) = (quoted(&args.data_dir), survivor.cluster_id().to_owned());
+    let action = format!("take {folder} out of cluster {original} for good, as a copy of it");
+    if !survivor.memory()?.is_copy() {
+        message(format!("{folder} does not look like a copy: it may be the original"));
+    }
+    if args.destroy.change.dry_run {
+        message(format!("would {action}"));
+        return Ok(());
+    }
+    args.destroy.confirm(&action).await?;
+    let copy = survivor.become_copy()?;
+    message(format!("{folder} is the first node of cluster {copy}, a copy of {original}"));
+    note("start it, then the other restored nodes, and give them only each other's addresses");
+    Ok(())
+}
+
+/// The files of a snapshot of a block device do not show that they are copies.
+fn mark_broker(args: &Args) -> anyhow::Result<()> {
+    let folder = quoted(&args.data_dir);
+    if args.destroy.change.dry_run {
+        message(format!("would let {folder} join a copy of its cluster"));
+        return Ok(());
+    }
+    Survivor::mark_broker_as_copy(&Os::real(), &args.data_dir).map_err(explain)?;
+    message(format!("{folder} has no metadata log; it may join a copy of its cluster"));
+    Ok(())
+}
+
+fn confirm_move(survivor: &Survivor, args: &Args) -> anyhow::Result<()> {
+    let (folder, mut memory) = (quoted(&args.data_dir), survivor.memory()?);
+    if !memory.is_copy() || memory.is_recovered() {
+        note(format!("{folder} votes already: nothing to do"));
+    } else if args.destroy.change.dry_run {
+        message(format!("would take {folder} for the original"));
+    } else {
+        memory.confirm();
+        anyhow::ensure!(!survivor.memory()?.is_copy(), "cannot write to {folder}");
+        message(format!("{folder} counts as the original; never start the old directory again"));
+    }
+    Ok(())
+}
+
+async fn take_over(survivor: Survivor, args: &Args) -> anyhow::Result<()> {
+    let node = survivor.node();
     if survivor.others.is_empty() {
         note(format!("node {node} is the only voter already: nothing to do"));
         return Ok(());
@@ -55,7 +125,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
                 let error = anyhow!("controller {other} still answers at {address}");
                 return Err(advise(
                     error,
-                    "a majority of the controllers needs no recovery: start this node. Else stop all of them",
+                    "a majority of the controllers needs no recovery: start this node. Else stop all of them. To try a backup beside them, add --as-copy",
                 ));
             }
         }

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use klog_client::{Client, QuorumDescription};
+use klog_client::{Admin, Client, ConfigResource, QuorumDescription};
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::partitions::{self, PartitionRow};
-use klog_survey::{Controllers, Survey, findings, voters};
+use klog_survey::{Controllers, Survey, findings, settings, voters};
 use serde::Serialize;
 
 use crate::admin_args::{self, Common};
@@ -21,6 +21,7 @@ Examples:
   klog cluster
   klog cluster --format json
   klog cluster --wait 2m
+  klog cluster --can-stop 2 --wait && ssh node2 systemctl restart klog
   klog cluster -b node1:9092 -q > /dev/null || echo something is wrong";
 
 /// A table shows so many partitions. More would move the nodes off the screen.
@@ -99,7 +100,7 @@ impl Look {
         };
         // Another leader has another clock.
         let since = first.map_or(now, |first| first.min(now));
-        voters::silent_since(quorum, *first.insert(since)).is_none()
+        voters::silent_since(quorum, *first.insert(since)).next().is_none()
     }
 
     /// Looks until nothing is wrong, or the time is over. Says what it waits for.
@@ -136,10 +137,28 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     }
     rows.finish()?;
     print_partitions(&partitions, common.format)?;
+    note_cordons(&client, &survey).await;
     if voters % 2 == 0 {
         note(format!("{voters} voters survive no more losses than {}", voters - 1));
     }
     error.map_or(Ok(()), Err)
+}
+
+/// An interrupted `klog cluster remove` leaves its node cordoned.
+async fn note_cordons(client: &Client, survey: &Survey) {
+    const KEY: &str = "cordoned.log.dirs";
+    // Apache Kafka logs each refusal as an error.
+    let allowed = survey.answering().filter(|(_, told)| told.dirs.is_some());
+    let brokers = allowed.map(|(id, _)| ConfigResource::Broker(Some(id)));
+    for (broker, configs) in settings::configs(&Admin::new(client), brokers).await {
+        if let (ConfigResource::Broker(Some(id)), Ok(configs)) = (broker, configs)
+            && settings::value(&configs, KEY) == Some("*")
+        {
+            note(format!(
+                "node {id} is cordoned, and gets no new replicas: `klog cluster configs --node {id} --unset {KEY}` ends that"
+            ));
+        }
+    }
 }
 
 /// The cluster as a whole.

@@ -70,7 +70,7 @@ pub struct Args {
     /// Be one of these nodes of a cluster; the same command on each [default port: 9092]
     ///
     /// The node finds itself in the list by --advertise, --listen, its host name or its addresses, and
-    /// takes its id from its place. The listed nodes are the controllers, and reach each other on a port
+    /// at first takes its id from its place. The listed nodes are the controllers, and reach each other on a port
     /// that is 1000 higher. A node that is not listed joins as a broker. With three or more peers, topics
     /// get three replicas, of which two must have a record. The same command also starts a node that has
     /// lost its disk.

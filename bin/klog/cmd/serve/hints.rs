@@ -22,8 +22,8 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
         format!("`klog dump-segment --verify {}` shows the damage and how to repair it", quoted(at))
     };
     let hint = match &error {
-StartError::NoBucket(_) => Some("set klog.remote.url to the value of the last start".into()),
-StartError::Bucket(_) | StartError::Threads(_) => None,
+        StartError::NoBucket(_) => Some("set klog.remote.url to the value of the last start".into()),
+        StartError::Bucket(_) | StartError::Threads(_) | StartError::Copy(_) => None,
         StartError::Bind(error) if is_taken(error) => {
             Some("--listen 127.0.0.1:0 selects a free port".into())
         }
@@ -48,6 +48,16 @@ StartError::Bucket(_) | StartError::Threads(_) => None,
                 .into(),
         ),
         StartError::Identity(IdentityError::OtherCluster { .. }) => Some(OTHER_CLUSTER.into()),
+        StartError::Identity(IdentityError::Retired { mark, .. }) => Some(format!(
+            "leave this node stopped, or start it as a new one with an empty --data-dir. If this directory is the real \
+             node, stop any other with its id, and run `rm {}`",
+            quoted(mark)
+        )),
+        StartError::Identity(IdentityError::OtherBranch { .. }) => Some(
+            "to join that branch, start this node with an empty --data-dir, and keep the old one: it may have records \
+             that only this branch has acknowledged. To go on with this branch, stop the nodes of the other one first"
+                .into(),
+        ),
         StartError::Identity(IdentityError::Called { .. }) => Some(
             "if its disk is not mounted, mount it. To join that cluster again, add --join with the address of a running \
              node; if it has no majority left, run `klog cluster recover` on one of its controllers. To found a new \

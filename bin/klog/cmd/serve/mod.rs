@@ -38,8 +38,8 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         return runtime.block_on(cluster::run(&args, log, nodes));
     }
     environment::warn_if_ignored(&args);
-    let mut neighbours = runtime.block_on(neighbours::find(&args))?;
-    let served = run_node(&args, std::mem::take(&mut neighbours.settings), loggers, &runtime);
+    let neighbours = runtime.block_on(neighbours::find(&args))?;
+    let served = run_node(&args, &neighbours, loggers, &runtime);
     if served.is_err() {
         runtime.block_on(neighbours.leave());
     }
@@ -48,14 +48,15 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 fn run_node(
     args: &Args,
-    of_cluster: klog_joining::Settings,
+    place: &neighbours::Neighbours,
     loggers: Loggers,
     runtime: &tokio::runtime::Runtime,
 ) -> anyhow::Result<()> {
-    let mut loaded = settings::load(args, of_cluster)?;
+    let mut loaded = settings::load(args, place.settings.clone())?;
     adopt_id(&mut loaded.config, &Os::real());
     if neighbours::has_any(args) {
         (loaded.config.quorum.auto_join, loaded.config.quorum.joins_in_pairs) = (true, true);
+        loaded.config.quorum.has_id_by_place = place.has_id_by_place;
     }
     if args.print_config {
         return settings::print(&loaded.config);
@@ -155,7 +156,7 @@ async fn serve(
     }
     let mut signals = Signals::install()?;
     let metadata = config.metadata_dir().to_owned();
-    let (node, dirs) = (config.node_id, config.log_dirs.clone());
+    let dirs = config.log_dirs.clone();
     let joins_cluster = config.topology() != Topology::Standalone;
     let cluster_stops = end_of_stdin(is_supervised);
     tokio::pin!(cluster_stops);
@@ -171,7 +172,7 @@ async fn serve(
         }
         () = &mut cluster_stops => return Ok(()),
     };
-    log_start(node, &dirs, &broker);
+    log_start(broker.node_id(), &dirs, &broker);
     print_addresses(&broker)?;
     if let Err(error) = ready::notify(std::env::var_os("NOTIFY_SOCKET").as_deref()) {
         tracing::warn!(%error, "cannot notify the service manager through NOTIFY_SOCKET");
@@ -179,6 +180,11 @@ async fn serve(
     let signal = tokio::select! {
         signal = signals.wait() => Ended::Signal(signal),
         () = cluster_stops => return broker.shutdown_with_cluster().await.context(UNCLEAN),
+        error = broker.expelled() => {
+            // A hand-over would let the next controller of this branch serve. The log has any failure.
+            let _ = broker.shutdown_with_cluster().await;
+            return Err(hints::explain(error, &metadata));
+        }
         () = broker.disks_failed() => {
             tracing::error!("stopping: every log directory has failed");
             // The disks cannot be stopped cleanly, and their log lines say why.

@@ -3,9 +3,9 @@
 use anyhow::anyhow;
 use klog_broker::NodeLinks;
 use klog_client::Role;
-use klog_config::BrokerConfig;
+use klog_config::{BrokerConfig, Entry};
 use klog_joining::{
-    Applicant, JoiningError, PeerList, Reservation, Settings, broker_listeners, controller_address,
+    Applicant, JoiningError, PeerList, Reservation, Settings, controller_address, properties_in,
     provisional_settings,
 };
 use klog_quorum::{JoinError, JoinLinks};
@@ -22,6 +22,8 @@ use crate::security::protocol_hint;
 pub struct Neighbours {
     /// The settings that the options stand for.
     pub settings: Settings,
+    /// The node's id is only its place in `--peers`.
+    pub has_id_by_place: bool,
     reserved: Option<Reservation>,
 }
 
@@ -60,7 +62,7 @@ pub fn require_listener(args: &Args, config: &BrokerConfig) -> anyhow::Result<()
 /// # Errors
 /// The cluster accepts no other nodes, or is not the one of the data directory.
 pub async fn find(args: &Args) -> anyhow::Result<Neighbours> {
-    let placed = |settings| Ok(Neighbours { settings, reserved: None });
+    let placed = |settings| Ok(Neighbours { settings, has_id_by_place: false, reserved: None });
     if let Some(address) = &args.join {
         return join(args, own_listeners(args)?, std::slice::from_ref(address)).await;
     }
@@ -76,18 +78,28 @@ pub async fn find(args: &Args) -> anyhow::Result<Neighbours> {
     let own = peers.find_own().await.map_err(explain)?;
     let configured = settings::entries(args)?;
     if let Some(at) = own {
-        return placed(peers.listed_settings(at, &configured).await.map_err(explain)?);
+        let mut settings = peers.listed_settings(at, &configured).await.map_err(explain)?;
+        let config = settings::load(args, settings.clone())?.config;
+        let known = properties_in(config.metadata_dir()).filter(|_| !has_id(args, &configured));
+        settings.extend(known.as_ref().map(|known| ("node.id", known.node_id.get().to_string())));
+        let has_id_by_place = known.is_none() && !has_id(args, &configured);
+        return Ok(Neighbours { settings, has_id_by_place, reserved: None });
     }
     let mut settings = peers.unlisted_settings(&configured);
     if args.config.is_none() {
-        settings.extend(broker_listeners(peers.listen));
+        settings.extend(peers.unlisted_listeners().await.map_err(explain)?);
     }
     join(args, settings, &args.peers).await
 }
 
+/// Whether the operator has chosen the node's id.
+fn has_id(args: &Args, configured: &[Entry]) -> bool {
+    args.node_id.is_some()
+        || configured.iter().any(|it| ["node.id", "broker.id"].contains(&&*it.key))
+}
+
 async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::Result<Neighbours> {
-    let has_id = args.node_id.is_some()
-        || settings::entries(args)?.iter().any(|it| ["node.id", "broker.id"].contains(&&*it.key));
+    let has_id = has_id(args, &settings::entries(args)?);
     let provisional = [settings.clone(), provisional_settings(&nodes[0], has_id)].concat();
     let config = settings::load(args, provisional)?.config;
     let applicant = Applicant {
@@ -99,7 +111,7 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
     };
     let (of_cluster, reserved) = klog_joining::join(applicant, nodes).await.map_err(explain)?;
     settings.extend(of_cluster);
-    Ok(Neighbours { settings, reserved })
+    Ok(Neighbours { settings, has_id_by_place: false, reserved })
 }
 
 /// The listeners for which options stand.

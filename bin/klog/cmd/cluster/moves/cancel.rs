@@ -1,13 +1,13 @@
-//! `--cancel` of `klog cluster move` and `drain`.
+//! `--cancel` of the commands that move replicas.
 
 use klog_base::TopicName;
 use klog_client::{Admin, Reassignment};
-use klog_placement::{Cancellation, release_throttles, running_moves};
+use klog_placement::{Cancellation, running_moves};
 use serde::Serialize;
 
 use super::MoveOptions;
 use crate::connect::explain;
-use crate::moves::explain_move;
+use crate::moves::{explain_move, release_leftovers};
 use crate::output::{Outcome, note};
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
@@ -24,10 +24,11 @@ impl CancelledMove<'_> {
     }
 }
 
-/// Cancels the running moves that are `wanted`.
+/// Cancels the running moves that are `wanted`, among those of one topic or of all.
 pub async fn cancel(
     admin: &Admin,
     options: &MoveOptions,
+    topic: Option<&TopicName>,
     wanted: &dyn Fn(&Reassignment) -> bool,
 ) -> anyhow::Result<()> {
     let dry_run = options.change.dry_run;
@@ -35,7 +36,7 @@ pub async fn cancel(
     let moves = running_moves(admin, wanted).await.map_err(explain)?;
     if moves.is_empty() {
         note("nothing moves: partitions that have moved already stay where they are");
-        return Ok(());
+        return if dry_run { Ok(()) } else { release_leftovers(admin, topic).await };
     }
     if dry_run {
         for (topic, partition) in &moves {
@@ -56,7 +57,6 @@ pub async fn cancel(
             Cancellation::Failed(error) => outcome.failed(explain_move(error)),
         }
     }
-    let topics = moves.iter().map(|(topic, _)| topic.to_string()).collect();
-    release_throttles(admin, topics).await.map_err(explain_move)?;
+    release_leftovers(admin, topic).await?;
     outcome.finish()
 }

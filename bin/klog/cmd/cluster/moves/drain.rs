@@ -38,14 +38,15 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&options.common).await?;
     if args.cancel {
         let leaves = |it: &Reassignment| it.removing.contains(&node);
-        return cancel::cancel(&admin, options, &leaves).await;
+        return cancel::cancel(&admin, options, None, &leaves).await;
     }
     let plan = plan(&admin, node).await.map_err(explain_move)?;
+    let command = options.command(&format!("klog cluster drain {node}"), log);
     if plan.moves.is_empty() {
         note(format!("node {node} has no replicas"));
-        return Ok(());
+        return command.clean_up(&admin, None).await;
     }
-    options.command(&format!("klog cluster drain {node}"), log).carry_out(&admin, &plan).await?;
+    command.carry_out(&admin, &plan).await?;
     if options.change.dry_run {
         return Ok(());
     }

@@ -40,6 +40,7 @@ impl MoveOptions {
             throttle: self.throttle,
             shows_progress: wants_progress(log),
             again: format!("{words}{throttle}"),
+            undo: format!("{} --cancel", words.split(" --").next().unwrap_or(words)),
         }
     }
 }

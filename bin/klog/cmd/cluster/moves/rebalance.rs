@@ -2,7 +2,7 @@
 
 use klog_placement::{Inventory, MovePlan};
 
-use super::MoveOptions;
+use super::{MoveOptions, cancel};
 use crate::admin_args::admin;
 use crate::connect::explain;
 use crate::logging::LogArgs;
@@ -19,17 +19,24 @@ use crate::output::note;
   klog cluster rebalance --dry-run
   klog cluster rebalance --throttle 50MB")]
 pub struct Args {
+    /// Undo all moves that are not complete
+    #[arg(long, conflicts_with = "throttle")]
+    cancel: bool,
     #[command(flatten)]
     options: MoveOptions,
 }
 
-pub async fn run(Args { options }: Args, log: &LogArgs) -> anyhow::Result<()> {
+pub async fn run(Args { cancel, options }: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&options.common).await?;
+    if cancel {
+        return cancel::cancel(&admin, &options, None, &|_| true).await;
+    }
+    let command = options.command("klog cluster rebalance", log);
     let inventory = Inventory::take(&admin).await.map_err(explain)?;
     let plan = MovePlan::rebalance(&inventory).map_err(explain_move)?;
     if plan.moves.is_empty() {
         note("the cluster is even: nothing to move");
-        return Ok(());
+        return command.clean_up(&admin, None).await;
     }
-    options.command("klog cluster rebalance", log).carry_out(&admin, &plan).await
+    command.carry_out(&admin, &plan).await
 }

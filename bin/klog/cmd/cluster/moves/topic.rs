@@ -72,7 +72,7 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         let wanted = |it: &klog_client::Reassignment| {
             it.topic == **topic && selected.iter().any(|(_, number)| *number == it.partition)
         };
-        return cancel::cancel(&admin, &args.options, &wanted).await;
+        return cancel::cancel(&admin, &args.options, Some(topic), &wanted).await;
     }
     let inventory = Inventory::with(&admin, Some(topic)).await.map_err(explain)?;
     let plan = match args.to.as_slice() {
@@ -80,11 +80,12 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         to => MovePlan::assign(&inventory, &selected, to),
     };
     let plan = plan.map_err(explain_move)?;
+    let command = args.options.command(&again(&args), log);
     if plan.moves.is_empty() {
         note(format!("{topic} is already there: nothing to move"));
-        return Ok(());
+        return command.clean_up(&admin, Some(topic)).await;
     }
-    args.options.command(&again(&args), log).carry_out(&admin, &plan).await
+    command.carry_out(&admin, &plan).await
 }
 
 /// The same command once more.

@@ -4,6 +4,7 @@ use anyhow::Context as _;
 use klog_client::{
     Admin, ClientError, ConnectionError, QuorumDescription, QuorumEndpoint, QuorumReplica,
 };
+use klog_survey::stopping;
 use serde::Serialize;
 
 use super::describe;
@@ -110,7 +111,15 @@ pub async fn removable(admin: &Admin, id: i32) -> anyhow::Result<klog_base::Topi
         let error = anyhow::anyhow!("node {id} is the only voter");
         return Err(advise(error, "`klog cluster quorum add NODE` adds another one first"));
     }
-    known_directory(voter)
+    let directory = known_directory(voter)?;
+    let running = stopping::running_voters(admin).await.map_err(explain)?;
+    if stopping::of_quorum(id, &running, quorum.voters.len() - 1).is_some() {
+        let is_down = |it: &&QuorumReplica| it.id != id && !running.contains(&it.id);
+        let down = quorum.voters.iter().find(is_down).map_or(id, |voter| voter.id);
+        let error = anyhow::anyhow!("without node {id}, the running voters would be no majority");
+        return Err(advise(error, format!("start node {down} again, or remove that one first")));
+    }
+    Ok(directory)
 }
 
 /// A quorum with a fixed set of voters has no directory ids.

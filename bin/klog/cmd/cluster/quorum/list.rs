@@ -63,7 +63,9 @@ pub async fn run(admin: &Admin, format: ListFormat) -> anyhow::Result<()> {
         let role = if voter.id == quorum.leader { "leader" } else { "voter" };
         rows.push(reader(&quorum, voter, role))?;
     }
-    for observer in &quorum.observers {
+    for observer in
+        quorum.observers.iter().filter(|it| !klog_survey::voters::is_earlier_disk(&quorum, it))
+    {
         rows.push(reader(&quorum, observer, "observer"))?;
     }
     rows.finish()

@@ -1,13 +1,12 @@
-//! Replicas whose log cannot be opened, because it is damaged or belongs to an earlier topic. If other
-//! brokers have the records, the replica begins anew as their follower.
+//! A replica's standing with the controller: whether the partition can do without it, and the report
+//! that it cannot lead.
 
-use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::Partitions;
 use super::folders::LOST;
 use crate::local::Partition;
-use klog_base::{PartitionIndex, TopicId, TopicPartition, with_causes};
+use klog_base::TopicId;
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{ReplicaDir, Topic};
 use klog_os::steady_ms;
@@ -16,13 +15,6 @@ use klog_os::steady_ms;
 const HAND_OVER_PAUSE_MS: i64 = 10_000;
 
 impl Partitions {
-    /// Notes that the log of a partition cannot be opened.
-    pub(super) fn log_is_damaged(&self, topic: &Topic, at: usize, dir: usize) {
-        if self.give_up(topic, at) {
-            self.damaged.lock().insert((topic.id, at), dir);
-        }
-    }
-
     /// Tells the controller that this broker cannot lead a partition, unless no other broker can.
     /// Returns whether others can.
     pub fn give_up(&self, topic: &Topic, at: usize) -> bool {
@@ -62,13 +54,6 @@ impl Partitions {
         record.directories.get(own).copied()
     }
 
-    /// Whether the replica can be rebuilt from the leader: its log is damaged, and it can't be elected before it has
-    /// all records again.
-    pub(super) fn may_begin_anew(&self, topic: &Topic, at: usize) -> bool {
-        let is_damaged = || self.damaged.lock().contains_key(&(topic.id, at));
-        topic.partitions.get(at).is_some_and(|record| self.is_expendable(record)) && is_damaged()
-    }
-
     /// Whether another replica leads, and this one cannot be elected.
     pub(super) fn is_expendable(&self, record: &PartitionRecord) -> bool {
         let own = self.replication.broker;
@@ -84,21 +69,5 @@ impl Partitions {
 
     fn is_eligible(&self, record: &PartitionRecord) -> bool {
         record.eligible_leader_replicas.iter().flatten().any(|id| *id == self.replication.broker)
-    }
-
-    /// Moves a damaged log away, if the replica begins anew.
-    pub(super) fn move_damaged(&self, topic: &Topic, at: usize) {
-        let Some(dir) = self.damaged.lock().remove(&(topic.id, at)) else { return };
-        let partition = PartitionIndex::new(at as i32);
-        let partition = TopicPartition { topic: topic.name.clone(), partition };
-        let moved: Result<PathBuf, _> = self.dirs[dir].rename_stray(&partition);
-        match moved {
-            Ok(path) => {
-                tracing::warn!(%partition, path = %path.display(), "copying the partition from its leader; renamed the folder with the unusable log: delete it if you do not need it");
-            }
-            Err(error) => {
-                tracing::error!(%partition, error = %with_causes(&error), "cannot rename the folder with the damaged log");
-            }
-        }
     }
 }

@@ -1,0 +1,109 @@
+//! Keeps a directory out of its cluster once its node was removed or replaced, or runs twice. Otherwise
+//! a service manager that starts it again would give it the id at the next restart of the real node.
+
+use std::path::Path;
+
+use super::identity_error::IdentityError;
+use super::quorum_membership::QuorumMembership;
+use klog_base::{Protection, host_port};
+use klog_cluster::Registered;
+use klog_config::BrokerConfig;
+use klog_log::file_names::{MEMBER, RETIRED};
+use klog_meta::Image;
+use klog_os::Os;
+use klog_quorum::{Surveyed, survey};
+
+fn has(os: &Os, file: &Path) -> Option<Vec<u8>> {
+    os.disk.read(file).ok().flatten()
+}
+
+/// # Errors
+/// An earlier start has retired the directory.
+pub fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityError> {
+    let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
+    match has(os, &mark) {
+        Some(reason) => {
+            let reason = String::from_utf8_lossy(&reason).trim().escape_debug().to_string();
+            Err(IdentityError::Retired { folder, reason, mark })
+        }
+        None => Ok(()),
+    }
+}
+
+/// Retires the directory. Without its mark, it starts like one that the cluster has never seen.
+pub fn retire(config: &BrokerConfig, os: &Os, reason: String) -> IdentityError {
+    let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
+    let marked = os.disk.replace(&mark, format!("{reason}\n").as_bytes());
+    if let Err(error) = marked.and_then(|()| os.disk.remove_if_there(&folder.join(MEMBER))) {
+        tracing::warn!(%error, "cannot write {}: do not start this node again", mark.display());
+    }
+    IdentityError::Retired { folder, reason, mark }
+}
+
+/// Notes that the cluster has registered the directory. A node of Kafka's configuration may register
+/// again after its removal, as Kafka's do, and gets no such note.
+pub fn note_member(config: &BrokerConfig, os: &Os) {
+    let file = config.metadata_dir().join(MEMBER);
+    if config.quorum.joins_in_pairs
+        && has(os, &file).is_none()
+        && let Err(error) = os.disk.write(&file, b"")
+    {
+        tracing::debug!(%error, "cannot note that this node is a member");
+    }
+}
+
+/// Retires a member that the current `image` no longer has.
+///
+/// # Errors
+/// `Retired`.
+pub fn require_member(
+    config: &BrokerConfig,
+    os: &Os,
+    image: &Image,
+    own: &Registered,
+) -> Result<(), IdentityError> {
+    if has(os, &config.metadata_dir().join(MEMBER)).is_none() || Protection::Retirement.is_off() {
+        return Ok(());
+    }
+    let id = config.node_id;
+    let Some(known) = image.broker(id) else {
+        return Err(retire(config, os, format!("node {id} was removed from its cluster")));
+    };
+    // A volume that was not mounted returns at the same address.
+    let is_same_node = known.log_dirs.iter().any(|dir| own.log_dirs.contains(dir))
+        || known.end_points.iter().any(|at| own.endpoints.contains(at));
+    match known.end_points.first().filter(|_| !is_same_node && !known.log_dirs.is_empty()) {
+        Some(at) => {
+            let at = host_port(&at.host, at.port);
+            Err(retire(config, os, format!("the node at {at} has replaced node {id}")))
+        }
+        None => Ok(()),
+    }
+}
+
+impl QuorumMembership {
+    /// Looks for a running controller with this node's id, at the address that the configured
+    /// controllers know for it. Returns the reason to retire.
+    pub async fn find_twin(&self, node: i32, cluster_id: &str) -> Option<String> {
+        let answers = survey(&self.addresses(), &self.connection).await;
+        let known = answers.iter().filter_map(|answer| answer.facts.as_ref());
+        let known = known.flat_map(|facts| &facts.nodes).filter(|known| known.id == node);
+        let mut addresses = Vec::from_iter(known.filter_map(|known| known.controller.clone()));
+        addresses.retain(|address| Some(address) != self.own_address().as_ref());
+        addresses.dedup();
+        self.twin_among(node, cluster_id, &addresses).await
+    }
+
+    /// The same at these addresses.
+    pub async fn twin_among(&self, node: i32, cluster: &str, at: &[String]) -> Option<String> {
+        // An old name may still lead to this process.
+        let own = self.own_address();
+        let is_twin = |answer: &&Surveyed| {
+            let facts = answer.facts.as_ref().filter(|facts| facts.node == node);
+            facts.is_some_and(|facts| facts.address != own) && answer.runs_in(cluster)
+        };
+        let answers = survey(at, &self.connection).await;
+        let twin = answers.iter().find(is_twin).filter(|_| !Protection::Retirement.is_off())?;
+        Some(format!("another node has this node.id, {node}, and runs at {}", twin.address))
+    }
+}
