@@ -13,20 +13,25 @@ pub struct BucketArgs {
     /// A setting for s3://, such as klog.remote.endpoint=URL; may be given more than once
     ///
     /// The keys are the broker's: klog.remote.endpoint, .region, .access.key.id,
-    /// .secret.access.key and .machine.role. The defaults come from AWS_ENDPOINT_URL, AWS_REGION,
-    /// AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
+    /// .secret.access.key, .credentials.file and .machine.role. The defaults come from AWS_ENDPOINT_URL,
+    /// AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
     #[arg(long = "set", value_name = "KEY=VALUE", value_parser = values::key_value)]
     settings: Vec<(String, String)>,
 }
 
 impl BucketArgs {
+    /// # Errors
+    /// If the settings are not valid.
+    pub fn open(&self, url: &BucketUrl) -> anyhow::Result<RemoteFolder> {
+        Ok(RemoteFolder::open(url, &RemoteConfig::of(&self.settings).map_err(usage)?)?)
+    }
+
     /// Reads the list of topics at `url`.
     ///
     /// # Errors
     /// If the store fails, or has nothing of klog there.
     pub async fn catalog(&self, url: &BucketUrl) -> anyhow::Result<Catalog> {
-        let config = RemoteConfig::of(&self.settings).map_err(usage)?;
-        let catalog = Catalog::read(&RemoteFolder::open(url, &config)?).await?;
+        let catalog = Catalog::read(&self.open(url)?).await?;
         if catalog.topics.is_empty() && catalog.damage.is_empty() {
             let error = anyhow::anyhow!("{url} has no tiered topics");
             let hint =

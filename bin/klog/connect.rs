@@ -442,9 +442,9 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend => {
             Some("`klog topics describe --under-replicated` shows the missing replicas")
         }
-        ErrorCode::KafkaStorageError => {
-            Some("a file is damaged or its disk failed; the broker's log names the file")
-        }
+        ErrorCode::KafkaStorageError => Some(
+            "a disk is full or has failed, or a file is damaged; the broker's log names the cause",
+        ),
         ErrorCode::InconsistentGroupProtocol => {
             Some("all members of a group need a common assignor: --assignor")
         }

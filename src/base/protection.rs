@@ -42,6 +42,8 @@ pub enum Protection {
     Counters,
     /// A removed, replaced or doubled directory stays out of its cluster.
     Retirement,
+    /// A node writes only to the bucket whose id the metadata know.
+    BucketId,
     /// A new cluster serves only once it survives the loss of a voter.
     FirstVoters,
 }

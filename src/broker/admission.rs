@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::quorum_membership::QuorumMembership;
-use super::retirement::{require_member, retire};
+use super::retirement::{TWIN_INTERVAL, require_member, retire};
 use super::roles::{NO_LEADER, register};
 use super::start_error::StartError;
 use super::waiting::Waiting;
@@ -27,7 +27,6 @@ pub const SAFE_VOTERS: usize = 3;
 /// A listed node may have died since the founding.
 const VOTERS_WITHIN: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(20);
-const TWIN_INTERVAL: Duration = Duration::from_secs(2);
 
 pub struct Admission<'a> {
     pub node: &'a Arc<Node>,

@@ -41,9 +41,13 @@ impl Branch {
     /// `OtherCluster`, `OtherBranch`.
     pub async fn require_no_other(&self) -> Result<(), IdentityError> {
         let (own, answers) = (&*self.store.identity().cluster_id, self.ask().await);
-        for Surveyed { address, heard, .. } in &answers {
+        for Surveyed { address, heard, facts } in &answers {
+            // The other nodes of a new copy have the original's id until they join.
+            let may_join = facts.as_ref().is_some_and(|facts| !facts.is_active)
+                && heard.cluster_id() == self.store.copy_of();
             if let Heard::Member(other) = heard
                 && other != own
+                && !may_join
             {
                 let (folder, own) = (self.folder.clone(), own.to_owned());
                 let (address, other) = (address.clone(), other.clone());

@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use klog_base::{LeaderEpoch, Order as _, TopicId, millis};
+use klog_base::{LeaderEpoch, Order as _, TopicId, count, millis};
 use klog_config::{BrokerConfig, Topology};
 use klog_meta::records::topics::PartitionRecord;
 use klog_meta::{Command, ConfigResource, Image};
@@ -19,7 +20,7 @@ use klog_partition::Tiering;
 use klog_remote::catalog::{
     ClusterDocument, GroupOffset, TopicDocument, offset_copies, store_offsets, topic_folder,
 };
-use klog_remote::{RemoteError, RemoteFolder};
+use klog_remote::{RemoteError, RemoteFolder, bucket_id};
 
 /// The least time between two rounds that changes of the metadata cause.
 const GATHER: Duration = Duration::from_millis(50);
@@ -30,6 +31,22 @@ const ROUNDS_PER_REWRITE: u64 = 100;
 pub fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartError> {
     let url = config.remote.url.as_ref();
     Ok(url.map(|url| RemoteFolder::open(url, &config.remote)).transpose()?)
+}
+
+/// Lists the bucket, and changes nothing. Returns a line about it; `None` without a bucket.
+///
+/// # Errors
+/// The store does not answer, or refuses the key.
+pub async fn check_bucket(config: &BrokerConfig) -> Result<Option<String>, StartError> {
+    let Some(bucket) = open_bucket(config)? else { return Ok(None) };
+    let url = bucket.url();
+    if url.bucket().is_none() && !Path::new("/").join(url.path()).exists() {
+        return Ok(Some(format!(
+            "{url} does not exist; a node creates it unless topics are tiered"
+        )));
+    }
+    let clusters = bucket.list().await?.folders.len();
+    Ok(Some(format!("{url} can be listed, and has {}", count(clusters, "folder"))))
 }
 
 /// Refuses to host tiered partitions without a bucket. Creates the folder that serves as the bucket,
@@ -108,13 +125,17 @@ impl Catalog {
     }
 
     async fn round(&mut self, is_due: bool) -> Result<(), RemoteError> {
-        self.tiering.check_store().await?;
         let (node, image) = (self.node.clone(), self.node.image());
         let is_in_charge =
             node.config.topology() == Topology::Standalone || node.active_controller().is_some();
         let is_used = image.tiered_topics().next().is_some() || self.cluster.is_some();
-        if is_used {
-            self.tiering.claim().await?;
+        if is_in_charge {
+            self.note_bucket_id(&image).await?;
+        }
+        self.tiering.follow_bucket_id(&node.image());
+        match is_used {
+            true => self.tiering.claim().await?,
+            false => self.tiering.check_store().await?,
         }
         let mut done = Ok(());
         if is_in_charge && is_used {
@@ -129,6 +150,21 @@ impl Catalog {
             done = done.and(self.sweep(&image).await);
         }
         done
+    }
+
+    async fn note_bucket_id(&self, image: &Image) -> Result<(), RemoteError> {
+        let id = match (image.tiered_topics().next(), image.bucket_id()) {
+            (Some(_), None) => {
+                let new = TopicId(self.node.os.random_id()).to_string();
+                Some(bucket_id::find_or_write(&self.tiering.folder, new).await?)
+            }
+            (None, Some(_)) => None,
+            (Some(_), Some(_)) | (None, None) => return Ok(()),
+        };
+        if let Err(error) = self.node.store.submit(Command::SetBucketId(id)).await {
+            tracing::debug!(%error, "cannot note the id of the bucket; retrying later");
+        }
+        Ok(())
     }
 
     async fn describe_topics(&mut self, image: &Image) -> Result<(), RemoteError> {

@@ -29,6 +29,7 @@ mod stored_configs;
 mod takeover;
 mod waiting;
 
+pub use self::catalog::check_bucket;
 pub use self::identity_error::IdentityError;
 pub use self::metrics::{TokenError, check_token as check_metrics_token};
 pub use self::start::Broker;

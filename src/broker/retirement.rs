@@ -2,30 +2,59 @@
 //! a service manager that starts it again would give it the id at the next restart of the real node.
 
 use std::path::Path;
+use std::time::Duration;
 
 use super::identity_error::IdentityError;
 use super::quorum_membership::QuorumMembership;
 use klog_base::{Protection, host_port};
 use klog_cluster::Registered;
 use klog_config::BrokerConfig;
-use klog_log::file_names::{MEMBER, RETIRED};
+use klog_log::file_names::{COPY_OF, MEMBER, RETIRED};
+use klog_log::{MetaPropertiesFile, partition_of, read_meta_properties};
 use klog_meta::Image;
+use klog_net::ConnectionSettings;
 use klog_os::Os;
 use klog_quorum::{Surveyed, survey};
 
+pub const TWIN_INTERVAL: Duration = Duration::from_secs(2);
+
 fn has(os: &Os, file: &Path) -> Option<Vec<u8>> {
     os.disk.read(file).ok().flatten()
+}
+
+/// The start of the mark. It applies neither to an empty node with a corrected node.id, nor to a
+/// directory that was emptied since.
+fn owner(config: &BrokerConfig, os: &Os) -> String {
+    let directory = match read_meta_properties(&*os.disk, config.metadata_dir()) {
+        Ok(MetaPropertiesFile::Read(found)) => found.directory_id,
+        _ => None,
+    };
+    let directory = directory.map_or("an empty directory".to_owned(), |id| id.to_string());
+    format!("node {} in {directory}: ", config.node_id)
+}
+
+/// Removes the hidden files of an earlier node, which `rm -r DIR/*` leaves.
+pub fn forget_if_emptied(config: &BrokerConfig, os: &Os) {
+    let (disk, dir) = (&*os.disk, config.metadata_dir());
+    if matches!(read_meta_properties(disk, dir), Ok(MetaPropertiesFile::Missing))
+        && disk.list(dir).is_ok_and(|all| all.iter().all(|it| partition_of(&it.name).is_none()))
+    {
+        // A directory that cannot be written fails when it is opened.
+        [MEMBER, COPY_OF].iter().for_each(|name| drop(disk.remove_if_there(&dir.join(name))));
+    }
 }
 
 /// # Errors
 /// An earlier start has retired the directory.
 pub fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityError> {
     let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
-    match has(os, &mark) {
-        Some(reason) => {
-            let reason = String::from_utf8_lossy(&reason).trim().escape_debug().to_string();
-            Err(IdentityError::Retired { folder, reason, mark })
-        }
+    let text = String::from_utf8_lossy(&has(os, &mark).unwrap_or_default()).into_owned();
+    match text.trim().strip_prefix(&owner(config, os)) {
+        Some(reason) => Err(IdentityError::Retired {
+            folder,
+            reason: reason.replace(char::is_control, " "),
+            mark,
+        }),
         None => Ok(()),
     }
 }
@@ -33,7 +62,9 @@ pub fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityErro
 /// Retires the directory. Without its mark, it starts like one that the cluster has never seen.
 pub fn retire(config: &BrokerConfig, os: &Os, reason: String) -> IdentityError {
     let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
-    let marked = os.disk.replace(&mark, format!("{reason}\n").as_bytes());
+    let text = format!("{}{reason}\n", owner(config, os));
+    let marked =
+        os.disk.create_dir_all(&folder).and_then(|()| os.disk.replace(&mark, text.as_bytes()));
     if let Err(error) = marked.and_then(|()| os.disk.remove_if_there(&folder.join(MEMBER))) {
         tracing::warn!(%error, "cannot write {}: do not start this node again", mark.display());
     }
@@ -81,6 +112,30 @@ pub fn require_member(
     }
 }
 
+/// Waits until one of the controllers has the id of this node, which is only a broker. The active one
+/// would never answer it.
+pub async fn until_controller_has_id(
+    config: &BrokerConfig,
+    os: &Os,
+    (controllers, connection): (&[String], &ConnectionSettings),
+) -> IdentityError {
+    let node = config.node_id;
+    let has_id =
+        |answer: &&Surveyed| answer.facts.as_ref().is_some_and(|it| it.node == node && !it.waits);
+    loop {
+        tokio::time::sleep(TWIN_INTERVAL).await;
+        let answers = survey(controllers, connection).await;
+        if let Some(twin) = answers.iter().find(has_id).filter(|_| !Protection::Retirement.is_off())
+        {
+            return retire(config, os, twin_reason(node, twin));
+        }
+    }
+}
+
+fn twin_reason(node: i32, twin: &Surveyed) -> String {
+    format!("another node has this node.id, {node}, and runs at {}", twin.address)
+}
+
 impl QuorumMembership {
     /// Looks for a running controller with this node's id, at the address that the configured
     /// controllers know for it. Returns the reason to retire.
@@ -104,6 +159,6 @@ impl QuorumMembership {
         };
         let answers = survey(at, &self.connection).await;
         let twin = answers.iter().find(is_twin).filter(|_| !Protection::Retirement.is_off())?;
-        Some(format!("another node has this node.id, {node}, and runs at {}", twin.address))
+        Some(twin_reason(node, twin))
     }
 }

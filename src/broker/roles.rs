@@ -8,7 +8,7 @@ use super::copies;
 use super::log_dirs::{self, OpenedDirs};
 use super::own_broker::register_own;
 use super::quorum_membership::QuorumMembership;
-use super::retirement::{require_member, retire};
+use super::retirement::{require_member, retire, until_controller_has_id};
 use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::takeover;
@@ -52,7 +52,12 @@ impl Starting<'_> {
     pub async fn open_as_broker(&self, cluster: &ClusterConfig) -> Result<Opened, StartError> {
         let Starting { config, os, links, waiting, .. } = *self;
         let controllers = (&*cluster.controllers, &links.controllers);
-        let observed = observe(config, os, cluster, links);
+        let observed = async {
+            tokio::select! {
+                observer = observe(config, os, cluster, links) => Ok(observer?),
+                twin = until_controller_has_id(config, os, controllers) => Err(StartError::from(twin)),
+            }
+        };
         let observer = waiting.for_controllers((NO_LEADER, None), controllers, observed).await?;
         copies::settle_broker(config, os, observer.cluster_id(), controllers).await?;
         let (shared, id) = ((config.clone(), os.clone()), observer.cluster_id().to_owned());

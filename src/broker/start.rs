@@ -54,6 +54,7 @@ impl Broker {
         let bucket = catalog::open_bucket(&config)?;
         fit_descriptor_limit(&mut config);
         takeover::adopt_id(&mut config, &os);
+        retirement::forget_if_emptied(&config, &os);
         retirement::require_active(&config, &os)?;
         let (mut config, tasks) = (Arc::new(config), Tasks::default());
         let sockets = Sockets::bind(&config, &os).await?;

@@ -54,6 +54,8 @@ struct Followed {
     /// After a failure: no fetch before this time.
     retry_at: Option<Instant>,
     failures: u32,
+    /// The last fetch offset that the leader had moved to the bucket.
+    moved_at: Option<Offset>,
 }
 
 /// A task that fetches from one leader.
@@ -148,6 +150,7 @@ impl Fetcher {
             leader_high_watermark: None,
             retry_at: None,
             failures: 0,
+            moved_at: None,
         };
         self.followed.insert(key, followed);
         self.touched = Touched::All;
@@ -355,6 +358,11 @@ impl Fetcher {
             }
             Outcome::MovedToBucket => {
                 let (partition, sent) = (followed.partition.clone(), followed.sent);
+                // After a long pause, local retention may have passed the new start again.
+                let offset = sent.map(|position| position.offset);
+                if std::mem::replace(&mut followed.moved_at, offset) != offset {
+                    followed.failures = 0;
+                }
                 if let (Ok(connection), Some(position)) = (self.connection().await, sent) {
                     out_of_range::begin_behind_bucket(
                         &self.context,

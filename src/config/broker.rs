@@ -327,6 +327,8 @@ broker_config! {
         "The id of the access key for the bucket.";
     "klog.remote.cache.bytes", Long, "268435456" " (256 MiB)", remote.cache_bytes, |v| number(v, 1 << 20, LONG)? as u64,
         "The most memory for objects that consumers read from the bucket, in bytes.";
+    "klog.remote.credentials.file", String, "empty" " (AWS_SHARED_CREDENTIALS_FILE)", remote.credentials_file, |v| path(v), show |it| path_text(it.as_ref()),
+        "A file of AWS credentials, with the profile `AWS_PROFILE` or `default`. Changed keys take effect at once.";
     "klog.remote.endpoint", String, "empty" " (AWS_ENDPOINT_URL, or else Amazon S3)", remote.endpoint, |v| text(v), show |it| it.as_deref().unwrap_or_default(),
         "The address of a store with the API of S3, as `https://host:port`.";
     "klog.remote.machine.role", Boolean, "false", remote.machine_role, |v| boolean(v)?,

@@ -1,6 +1,7 @@
 //! The settings of tiered storage: the bucket of a broker, and the use that a topic makes of it.
 
 use std::fmt;
+use std::path::PathBuf;
 
 use super::broker::BrokerConfig;
 use super::key_table::filled_by_rows;
@@ -111,6 +112,7 @@ pub struct RemoteConfig {
     pub region: Option<String>,
     pub access_key_id: Option<String>,
     pub secret_access_key: Option<Secret>,
+    pub credentials_file: Option<PathBuf>,
     pub machine_role: bool,
     pub cache_bytes: u64,
     pub interval_ms: i64,
@@ -124,8 +126,14 @@ impl RemoteConfig {
     /// # Errors
     /// The first setting that is refused, and why.
     pub fn of(settings: &[(String, String)]) -> Result<RemoteConfig, String> {
-        const KEYS: [&str; 5] =
-            ["endpoint", "region", "access.key.id", "secret.access.key", "machine.role"];
+        const KEYS: [&str; 6] = [
+            "endpoint",
+            "region",
+            "access.key.id",
+            "secret.access.key",
+            "credentials.file",
+            "machine.role",
+        ];
         let mut config = BrokerConfig::default();
         for (key, value) in settings {
             let is_known = key.strip_prefix("klog.remote.").is_some_and(|it| KEYS.contains(&it));
@@ -151,6 +159,12 @@ impl RemoteConfig {
                 "klog.remote.machine.role",
                 "contradicts the access key; remove one of them".into(),
             )),
+            (id, _) if self.credentials_file.is_some() && (id.is_some() || self.machine_role) => {
+                Err((
+                    "klog.remote.credentials.file",
+                    "contradicts the access key or the machine's role; remove one of them".into(),
+                ))
+            }
             _ => Ok(()),
         }
     }

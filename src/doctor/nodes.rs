@@ -60,12 +60,7 @@ fn states(cluster: &Cluster, findings: &mut Findings) {
         let id = node.node;
         let (check, cause, command) = match node.state {
             // The checks of its address and its disks have the cause.
-            State::Unreachable | State::DiskFull => continue,
-            State::SameAddress => {
-                let cause = "clients reach only one of them. Give each node an address of its own \
-                             in advertised.listeners, not that of a load balancer";
-                ("same-address", cause.to_owned(), format!("cluster configs --node {id}"))
-            }
+            State::Unreachable | State::SameAddress | State::DiskFull => continue,
             State::DiskFailed => {
                 let cause = format!("the log of node {id} names the error");
                 ("disk-failed", cause, "cluster disks".to_owned())

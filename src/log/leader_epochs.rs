@@ -91,6 +91,13 @@ impl LeaderEpochs {
         self.save(disk)
     }
 
+    /// Adds the entries of the records before the log, durably.
+    pub fn prepend(&mut self, older: &LeaderEpochs, disk: &dyn Disk) -> Result<(), StorageError> {
+        self.entries.retain(|(epoch, _)| Some(*epoch) > older.latest());
+        self.entries.splice(..0, older.entries.iter().copied());
+        self.save(disk)
+    }
+
     /// Adds `epoch` if it is new. Returns whether it is. An epoch without records makes way, so
     /// that elections alone do not fill the checkpoint.
     pub fn note(&mut self, epoch: LeaderEpoch, start: Offset) -> bool {
@@ -162,6 +169,11 @@ impl Log {
         self.epochs.latest()
     }
 
+    /// Whether the checkpoint lacks a change of the epochs, because it could not be written.
+    pub fn has_unsaved_epochs(&self) -> bool {
+        self.epochs.file == FileState::Outdated
+    }
+
     /// The leader epoch of the record at `offset`.
     pub fn epoch_of(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs.of(offset)
@@ -225,7 +237,9 @@ impl Log {
             FileState::Current if !is_new => Ok(()),
             FileState::Current if is_first => self.save_first_epoch(),
             FileState::Awaited if !is_new => self.save_first_epoch(),
-            _ => self.save_new_epochs(start),
+            _ if is_new => self.save_new_epochs(start),
+            // An epoch that began on a full disk stays in memory.
+            _ => self.sync_undone_write().and_then(|()| self.epochs.save(&*self.os.disk)),
         }
     }
 

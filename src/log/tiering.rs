@@ -5,6 +5,7 @@
 //! knowledge about the bucket lives in memory, so after a start no segment goes until the manifest
 //! was read again.
 
+use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -13,7 +14,10 @@ use bytes::Bytes;
 use super::Log;
 use super::check::{Interrupt, Read};
 use super::error::{ReadError, StorageError};
-use super::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
+use super::file_names::{
+    INDEX_SUFFIX, LOG_SUFFIX, PRODUCER_SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX,
+    path_in,
+};
 use super::index::AbortedTxn;
 use super::producer::snapshot;
 use klog_base::{LeaderEpoch, Millis, Offset};
@@ -262,6 +266,37 @@ impl Log {
         let age = newest.map_or(i64::MAX, |newest| now.0.saturating_sub(newest.at().0));
         Ok(ms.is_none_or(|ms| (0..ms).contains(&age))
             && bytes.is_none_or(|bytes| newer < bytes as u64))
+    }
+
+    /// The base offset of the first segment.
+    pub fn first_base(&self) -> Offset {
+        Offset::new(self.segments[0].base)
+    }
+
+    /// Moves the segments of `older`, which ends at [`Log::first_base`], into this log's folder, and
+    /// lets the log start at `start`. The log has them once it is opened again. A crash leaves a log
+    /// without gaps. Blocking.
+    ///
+    /// # Errors
+    /// The disk failed or is full.
+    pub fn prepend(mut self, mut older: Log, start: Offset) -> Result<(), StorageError> {
+        assert!(older.end == self.first_base() || older.start == older.end, "no gap remains");
+        let disk = self.os.disk.clone();
+        older.close()?;
+        self.epochs.prepend(&older.epochs, &*disk)?;
+        for segment in older.segments.iter().rev().filter(|segment| segment.size > 0) {
+            for suffix in [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX] {
+                let [from, to] =
+                    [&older, &self].map(|log| path_in(&log.folder, segment.base, suffix));
+                match disk.rename(&from, &to) {
+                    Err(error) if error.kind() == ErrorKind::NotFound && suffix != LOG_SUFFIX => {}
+                    renamed => renamed.map_err(StorageError::at("rename", from))?,
+                }
+            }
+            disk.sync_dir(&self.folder).map_err(StorageError::at("fsync", &self.folder))?;
+        }
+        let Some(checkpoints) = &self.checkpoints else { return Ok(()) };
+        checkpoints.lower_start(&*disk, &self.partition, start)
     }
 
     /// Empties the log and begins it at `start`, behind records that are in the bucket. `producers` is

@@ -29,6 +29,8 @@ pub enum Command {
     Trash(TrashCommand),
     /// Notes that the bucket has no objects of a discarded topic.
     ForgetTiered(TopicId),
+    /// Notes the id of the bucket while topics are tiered, and forgets it afterwards.
+    SetBucketId(Option<String>),
     /// Adds partitions to different topics. A refused topic does not affect the others.
     CreatePartitions { topics: Vec<MorePartitions>, dirs: Vec<DirLoad> },
     /// Sets and unsets configs of one resource. `replace` unsets the configs that are not named.
@@ -135,6 +137,9 @@ impl Command {
             }
             Command::Trash(command) => command.decide(image).map(done),
             Command::ForgetTiered(id) => Ok(done(super::tiering::forget(image, *id))),
+            Command::SetBucketId(id) => {
+                Ok(done(super::tiering::set_bucket_id(image, id.as_deref())))
+            }
             Command::CreatePartitions { topics: more, dirs } => {
                 topics::create_partitions(image, more, dirs).map(topics)
             }

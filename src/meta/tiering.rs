@@ -18,6 +18,7 @@ use klog_config::{BrokerConfig, BucketUrl, REMOTE_STORAGE_ENABLE};
 /// The feature that nodes with a bucket claim. It is never finalized.
 const FEATURE: &str = "klog.remote.version";
 const RESOURCE: &str = "klog-remote:";
+const BUCKET: &str = "klog-bucket:";
 const NAME: &str = "name";
 const SOURCE: &str = "source";
 const SOURCE_PARTITIONS: &str = "source.partitions";
@@ -64,6 +65,11 @@ impl Image {
             let id = TopicId::parse(resource.name.strip_prefix(RESOURCE)?)?;
             (resource.kind == ResourceKind::Topic as i8).then_some(Tiered { id, fields })
         })
+    }
+
+    /// The id of the cluster's folder in the bucket, once a controller has found or written it.
+    pub fn bucket_id(&self) -> Option<&str> {
+        self.configs(&ConfigResource::topic(BUCKET))?.get("id").map(String::as_str)
     }
 
     /// The entry of a topic that uses its folder.
@@ -141,7 +147,8 @@ pub(super) fn after_change(
         (true, false) if !has(wanted, "remote.log.delete.on.disable") => refuse(
             ErrorCode::InvalidConfig,
             "turning tiered storage off deletes the records that are only in the bucket; set \
-             remote.log.delete.on.disable=true to accept that, or remote.log.copy.disable=true to keep them",
+             remote.log.delete.on.disable=true to accept that, after `klog topics recall` has copied them to the disks; \
+             or set remote.log.copy.disable=true to keep them",
         ),
         (true, false) => Ok(set_discarded(image, topic.id, true)),
         _ => Ok(Vec::new()),
@@ -162,6 +169,14 @@ pub(super) fn forget(image: &Image, id: TopicId) -> Vec<MetadataRecord> {
     let keys = entry.into_iter().flat_map(|entry| entry.fields.keys());
     let changes: Vec<ConfigChange> = keys.map(|key| (key.clone(), None)).collect();
     change_configs(image, &resource(id), &changes)
+}
+
+/// Notes the id of the bucket unless it has one. A cluster without tiered topics forgets it, and so may
+/// take another bucket.
+pub(super) fn set_bucket_id(image: &Image, id: Option<&str>) -> Vec<MetadataRecord> {
+    let is_used = image.tiered_topics().next().is_some();
+    let id = image.bucket_id().or(id).filter(|_| is_used).map(str::to_owned);
+    change_configs(image, &ConfigResource::topic(BUCKET), &[("id".to_owned(), id)])
 }
 
 /// Refuses replicas of a tiered topic on brokers that cannot read its bucket.

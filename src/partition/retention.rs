@@ -47,11 +47,44 @@ pub(super) fn delete_expired(
         if partition.is_deleted() {
             return Ok(());
         }
-        let next = log.enforce_retention(now, 1)?;
-        if next.is_empty() {
-            return Ok(());
+        match log.enforce_retention(now, 1) {
+            Ok(next) if next.is_empty() => return Ok(()),
+            Ok(next) => deletion.add(&next),
+            // The active segment needs a successor before it goes.
+            Err(error) if has_made_room(partition, &error) => {}
+            Err(error) => return Err(error),
         }
-        deletion.add(&next);
+    }
+}
+
+fn has_made_room(partition: &Partition, error: &StorageError) -> bool {
+    if error.is_no_room() {
+        partition.dir().set_full(true);
+    }
+    error.is_no_room() && partition.dir().reserve().shrink_to_delete()
+}
+
+/// Deletes the active segments of full directories that have only trimmed records. Otherwise such a
+/// segment stays until the next one begins, which takes a producer and room.
+pub fn drop_trimmed_segments(storage: &Storage) {
+    if !storage.partitions.dirs().iter().any(|dir| dir.is_full()) {
+        return;
+    }
+    let mut report = DeletionReport::new("deleted trimmed records on a full disk");
+    for partition in storage.partitions.online().iter().filter(|it| it.dir().is_full()) {
+        let mut log = partition.log();
+        let is_trimmed = log.start() == log.end() && log.size_bytes() > 0 && !log.is_tiered();
+        // The cleaner may be rewriting a compacted log.
+        if !is_trimmed || log.config().compact || log.is_offline() || partition.is_deleted() {
+            continue;
+        }
+        while log.roll().is_err_and(|error| has_made_room(partition, &error)) {}
+        let mut deletion = Deletion::from(log.start());
+        drop(log);
+        if let Err(error) = delete_expired(partition, storage.now(), &mut deletion) {
+            tracing::debug!(partition = %partition.id, %error, "cannot delete trimmed records");
+        }
+        report.add(&partition.id, &deletion);
     }
 }
 

@@ -104,6 +104,7 @@ fn take_due(dirty: &Mutex<Vec<Arc<Partition>>>) -> Vec<Arc<Partition>> {
 /// Removes deleted files whose delay has passed.
 fn remove_deleted(storage: &Storage) {
     let now = storage.now();
+    retention::drop_trimmed_segments(storage);
     storage.partitions.empty_trash(now);
     storage.partitions.remove_deleted_folders(now.0);
     for dir in storage.partitions.dirs() {

@@ -1,6 +1,6 @@
 //! The steps that remove a node from the cluster, before and after its replicas move away.
 
-use klog_base::TopicId;
+use klog_base::{ErrorCode, TopicId};
 use klog_client::{Admin, ClientError, ConfigChange, ConfigOp, ConfigResource};
 
 use crate::error::MoveError;
@@ -51,8 +51,14 @@ impl Removal {
     pub async fn finish(&self, admin: &Admin, voter: Option<TopicId>) -> Result<(), MoveError> {
         let node = self.node;
         if let Some(directory) = voter {
-            let removed = admin.remove_voter(node, directory).await;
-            removed.map_err(|source| MoveError::VoterNotRemoved { node, source })?;
+            match admin.remove_voter(node, directory).await {
+                // The active controller may resign before it answers, and the request is repeated.
+                Err(error)
+                    if error.code() == Some(ErrorCode::VoterNotFound)
+                        && admin.describe_quorum().await?.voters.iter().all(|it| it.id != node) => {
+                }
+                removed => removed.map_err(|source| MoveError::VoterNotRemoved { node, source })?,
+            }
         }
         // A later node may get the same id. Not before: the node would get replicas again.
         if let Err(error) = self.set_cordon(admin, false).await {

@@ -368,6 +368,14 @@ impl Raft {
         }
     }
 
+    /// Whether this node leads, or its leader has answered since the last election that it began.
+    pub fn has_leader(&self) -> bool {
+        matches!(
+            &self.role,
+            Role::Leader(_) | Role::Follower(role::Follower { has_leader: true, .. })
+        )
+    }
+
     pub fn epoch(&self) -> LeaderEpoch {
         self.election.epoch
     }

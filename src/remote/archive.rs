@@ -3,9 +3,9 @@
 //! Each write has the condition that the manifest is unchanged. A leader first writes its epoch, so
 //! the next write of an earlier leader fails. After any failure the leader reads the manifest again:
 //! the write may have taken effect, or may still be on its way. Objects are deleted only after a
-//! write that does not name them has succeeded.
+//! write that does not name them has succeeded, and a grace period is over.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::catalog::TopicDocument;
@@ -86,8 +86,8 @@ pub struct Archive {
     /// Whether a write of this archive has succeeded.
     has_written: bool,
     pages: Pages,
-    /// Folders that no manifest will name again.
-    garbage: Vec<String>,
+    /// Folders that the manifest does not name, each with the time when this leader first saw that.
+    garbage: BTreeMap<String, Millis>,
     needs_sweep: bool,
 }
 
@@ -101,7 +101,7 @@ impl Archive {
             rules,
             current: None,
             has_written: false,
-            garbage: Vec::new(),
+            garbage: BTreeMap::new(),
             needs_sweep: true,
         }
     }
@@ -288,7 +288,7 @@ impl Archive {
         };
         if !follows {
             // The start has passed the segment, or a late write has added the same offsets.
-            self.garbage.push(segment.name);
+            self.garbage.insert(segment.name, self.os.clock.now());
             return self.manifest();
         }
         manifest.known_end = known_end.get();
@@ -351,7 +351,8 @@ impl Archive {
         let manifest = self.commit(manifest).await?;
         let is_stray = |entry: &Entry| manifest.strays.iter().any(|it| it.name == entry.name);
         dropped.retain(|entry| entry.source.is_none() && !is_stray(entry));
-        self.garbage.extend(dropped.into_iter().map(|entry| entry.name));
+        let now = self.os.clock.now();
+        self.garbage.extend(dropped.into_iter().map(|entry| (entry.name, now)));
         Ok(manifest)
     }
 
@@ -399,13 +400,23 @@ impl Archive {
         self.needs_sweep = true;
     }
 
-    /// The folders to delete. Looks for orphans first, if there may be some. No upload of this
-    /// leader may be under way.
-    pub async fn take_garbage(&mut self) -> Result<Vec<String>, RemoteError> {
+    /// The folders that have been garbage for `grace_ms`. Looks for orphans first, if there may be
+    /// some. No upload of this leader may be under way.
+    ///
+    /// # Errors
+    /// Also `Conflict` if another writer has changed the manifest, which may name them again.
+    pub async fn take_garbage(&mut self, grace_ms: i64) -> Result<Vec<String>, RemoteError> {
         if self.needs_sweep && !self.has(Sabotage::NoSweep) {
             self.sweep().await?;
         }
-        Ok(std::mem::take(&mut self.garbage))
+        let due = self.os.clock.now().0.saturating_sub(grace_ms);
+        if self.garbage.values().all(|since| since.0 > due) {
+            return Ok(Vec::new());
+        }
+        if grace_ms > 0 {
+            self.commit(Manifest::clone(&*self.manifest()?)).await?;
+        }
+        Ok(self.garbage.extract_if(.., |_, since| since.0 <= due).map(|(name, _)| name).collect())
     }
 
     async fn sweep(&mut self) -> Result<(), RemoteError> {
@@ -431,7 +442,12 @@ impl Archive {
         if !remains.is_empty() {
             self.folder.delete(remains).await?;
         }
-        (self.garbage, self.needs_sweep) = (orphans.into_iter().collect(), false);
+        let now = self.os.clock.now();
+        let dated = |name: String| {
+            let since = self.garbage.get(&name).copied().unwrap_or(now);
+            (name, since)
+        };
+        (self.garbage, self.needs_sweep) = (orphans.into_iter().map(dated).collect(), false);
         Ok(())
     }
 }

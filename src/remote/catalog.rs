@@ -32,6 +32,11 @@ fn is_topic_folder(name: &str) -> bool {
     parts.is_some_and(|(topic, id)| topic.ends_with('-') && TopicId::parse(id).is_some())
 }
 
+/// Whether the folder of a cluster has that of a topic.
+pub(super) async fn has_topics(cluster: &RemoteFolder) -> Result<bool, RemoteError> {
+    Ok(cluster.list().await?.folders.iter().any(|name| is_topic_folder(name)))
+}
+
 /// The folder of a topic in that of its cluster.
 pub fn topic_folder(cluster: &RemoteFolder, name: &str, id: TopicId) -> RemoteFolder {
     cluster.join(&format!("{}-{id}", name.get(..MAX_NAME_BYTES).unwrap_or(name)))

@@ -20,6 +20,10 @@ pub enum RemoteError {
     Fenced { url: String, found: i32, own: LeaderEpoch },
     #[error("another running node with the same cluster id and node id holds {url}")]
     Twin { url: String },
+    #[error(
+        "this is not the cluster's bucket: {url} does not have its id, {id}. Give all nodes the same klog.remote.url; if the address is right and the objects are lost, write the id into that object"
+    )]
+    OtherBucket { url: String, id: String },
     #[error("this cluster is a copy, and only reads {url}")]
     OfOriginal { url: String },
     #[error("{url} is missing")]
@@ -50,6 +54,7 @@ impl RemoteError {
             | RemoteError::Unconditional { .. }
             | RemoteError::Fenced { .. }
             | RemoteError::Twin { .. }
+            | RemoteError::OtherBucket { .. }
             | RemoteError::OfOriginal { .. }
             | RemoteError::Local { .. }
             | RemoteError::Outdated => false,

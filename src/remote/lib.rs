@@ -5,6 +5,7 @@
 //! ```text
 //! CLUSTER/cluster.json                                the topics that are not in the bucket
 //! CLUSTER/groups/N.json                               committed offsets
+//! CLUSTER/bucket.id                                   the id that the cluster's metadata know
 //! CLUSTER/writers/NODE.json                           the process that writes with this node id
 //! CLUSTER/TOPIC-ID/topic.json                         name, partitions and configs
 //! CLUSTER/TOPIC-ID/PARTITION/partition.json           the manifest: the committed segments
@@ -18,15 +19,18 @@
 //! simulation drives the same code. A [`Reader`] serves consumers from a bounded cache.
 
 mod archive;
+pub mod bucket_id;
 mod cache;
 pub mod catalog;
 mod claim;
+mod copy;
 mod disk;
 mod error;
 mod folder;
 mod manifest;
 mod reader;
 mod rebuild;
+mod recall;
 mod segment;
 mod store;
 #[cfg(test)]
@@ -41,6 +45,7 @@ pub use folder::RemoteFolder;
 pub use manifest::{Entry, Limits, Manifest, Pages};
 pub use reader::{Reader, RemoteBatches, View};
 pub use rebuild::Rebuild;
+pub use recall::{Recall, RecallError};
 pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
 pub use store::{Condition, Listing, Object, Pending, Store, Version};
 pub use verify::verify_segment;

@@ -23,7 +23,7 @@ use klog_record::{Attributes, BatchError, BatchHeader, Checksum, HEADER_LEN, Pre
 
 /// A block is smaller, or has one batch.
 pub const BLOCK_BYTES: usize = 4 << 20;
-const INDEX: &str = "index.json";
+pub(super) const INDEX: &str = "index.json";
 const SNAPSHOT: &str = "producers.snapshot";
 /// The blocks of one segment that are on their way at once.
 const PARALLEL_BLOCKS: usize = 3;

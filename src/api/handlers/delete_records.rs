@@ -120,7 +120,14 @@ fn delete_all(
         });
     }
     let mut response = DeleteRecordsResponse { topics, ..Default::default() };
-    let written = node.partitions.checkpoint();
+    let mut written = node.partitions.checkpoint();
+    let changed = || all_deleted.iter().flatten().map(|it| &it.partition);
+    while let Some(full) = changed().find(|it| !written.iter().any(|dir| it.is_in(dir)))
+        && full.dir().is_full()
+        && full.dir().reserve().shrink_to_delete()
+    {
+        written = node.partitions.checkpoint();
+    }
     let results = response.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
     for (result, deleted) in results.zip(&mut all_deleted) {
         let is_stored = |it: &mut Deleted| written.iter().any(|dir| it.partition.is_in(dir));

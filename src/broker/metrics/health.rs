@@ -74,9 +74,9 @@ fn lacks_vote(node: &Node, quorum: QuorumView) -> Option<String> {
     // Controllers join in pairs: an odd number of them leaves one more as an observer.
     let is_needed = voters % 2 == 0 || voters < SAFE_VOTERS && config.servers.len() >= SAFE_VOTERS;
     let should_vote = has_entry || config.auto_join && is_needed;
-    match quorum.leader {
-        ..0 => Some("no controller is active".into()),
-        _ => (should_vote && !quorum.votes).then(|| "this node does not vote yet".into()),
+    match quorum.has_leader {
+        false => Some("no controller is active".into()),
+        true => (should_vote && !quorum.votes).then(|| "this node does not vote yet".into()),
     }
 }
 

@@ -12,9 +12,10 @@ use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffs
 
 /// Last version of Fetch with topic names. Followers answer consumers from version 11 on.
 const BY_NAME: i16 = 12;
-/// The replica id with which any replica answers ListOffsets, and the timestamp for its end.
+/// The replica id with which any replica answers ListOffsets, and the timestamps for the ends of its log.
 const DEBUGGING: i32 = -2;
 const LATEST: i64 = -1;
+const EARLIEST_LOCAL: i64 = -4;
 const BYTES: i32 = 4 << 20;
 /// The time for which a replica may wait for committed records.
 const MAX_WAIT_MS: i32 = 500;
@@ -46,11 +47,31 @@ impl Admin {
         topic: &TopicName,
         partition: i32,
     ) -> Result<i64, ClientError> {
-        let wanted = ListOffsetsPartition {
-            partition_index: partition,
-            timestamp: LATEST,
-            ..Default::default()
-        };
+        self.offset_of_replica(broker, topic, partition, LATEST).await
+    }
+
+    /// The first offset that the replica on `broker` has on its disk.
+    ///
+    /// # Errors
+    /// As [`Self::end_of_replica`].
+    pub async fn start_of_replica(
+        &self,
+        broker: i32,
+        topic: &TopicName,
+        partition: i32,
+    ) -> Result<i64, ClientError> {
+        self.offset_of_replica(broker, topic, partition, EARLIEST_LOCAL).await
+    }
+
+    async fn offset_of_replica(
+        &self,
+        broker: i32,
+        topic: &TopicName,
+        partition: i32,
+        timestamp: i64,
+    ) -> Result<i64, ClientError> {
+        let wanted =
+            ListOffsetsPartition { partition_index: partition, timestamp, ..Default::default() };
         let (name, partitions) = (topic.as_str().into(), vec![wanted]);
         let topics = vec![ListOffsetsTopic { name, partitions, ..Default::default() }];
         let request = ListOffsetsRequest { replica_id: DEBUGGING, topics, ..Default::default() };

@@ -1,6 +1,6 @@
 //! Disk space that klog reserves in each log directory. On a full disk, the reserve is released at
-//! the start, so that klog can recover. Later the metadata log takes it step by step, so that the
-//! cluster elects leaders and deletes topics.
+//! the start, so that klog can recover. Later klog takes it step by step to elect leaders, and to
+//! delete topics and records.
 
 use std::path::PathBuf;
 
@@ -55,6 +55,12 @@ impl SpaceReserve {
             file.set_len(held.saturating_sub(STEP_BYTES)).ok()
         };
         shrink().is_some()
+    }
+
+    /// Releases a step for a write that precedes a deletion of records. The last quarter stays for the
+    /// deletion of a topic.
+    pub fn shrink_to_delete(&self) -> bool {
+        self.shrink(RESERVED_BYTES / 4)
     }
 
     /// Fills the reserve up, as far as there is space.

@@ -18,6 +18,8 @@ use klog_remote::{
 
 /// Retention gets its turn after so many uploads.
 const UPLOADS_PER_ROUND: usize = 32;
+/// Objects stay so long after the manifest has dropped them, so that an operator can bring it back.
+const GRACE_ROUNDS: i64 = 20;
 const PARALLEL_DELETES: usize = 8;
 /// A changed throttle takes effect after this time.
 const MOST_THROTTLED_MS: i64 = 1000;
@@ -250,7 +252,9 @@ impl TieredReplica {
             archive.suspect_orphans();
         }
         let _permit = self.tiering.manifest_requests.acquire().await;
-        let garbage = archive.take_garbage().await?;
+        let garbage = archive
+            .take_garbage(GRACE_ROUNDS.saturating_mul(self.tiering.config.interval_ms))
+            .await?;
         drop((archive, _permit));
         for names in garbage.chunks(PARALLEL_DELETES) {
             let folders = Vec::from_iter(names.iter().map(|name| self.tier.folder.join(name)));

@@ -76,6 +76,8 @@ pub struct Tiering {
     runtime: Option<Runtime>,
     /// Set once the store has passed the check of its conditional writes.
     checked: OnceCell<()>,
+    /// The id of the bucket in the newest metadata.
+    bucket_id: watch::Sender<Option<String>>,
     claim: OnceLock<watch::Receiver<claim::ClaimState>>,
     uploads: Semaphore,
     manifest_requests: Semaphore,
@@ -145,6 +147,7 @@ impl Tiering {
             partitions,
             runtime: Some(runtime),
             checked: OnceCell::new(),
+            bucket_id: watch::Sender::new(None),
             claim: OnceLock::new(),
             uploads: Semaphore::new(UPLOADS),
             manifest_requests: Semaphore::new(MANIFEST_REQUESTS),
@@ -192,6 +195,7 @@ impl Tiering {
 
     /// Takes the throttles of the newest metadata, and wakes the replicas with a new role.
     pub fn follow_metadata(self: &Arc<Tiering>, image: &Image, config: &BrokerConfig) {
+        self.follow_bucket_id(image);
         self.copy_quota.lock().set_limit(config.remote.copy_bytes_per_second);
         self.fetch_quota.lock().set_limit(config.remote.fetch_bytes_per_second);
         for topic in image.tiered_topics().filter_map(|it| self.partitions.topic_by_id(it.id)) {

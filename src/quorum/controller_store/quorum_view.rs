@@ -17,6 +17,8 @@ pub struct QuorumView {
     pub is_empty: bool,
     /// Whether this node still has to copy the log before it votes.
     pub is_rejoining: bool,
+    /// Whether `leader` is this node, or answers it.
+    pub has_leader: bool,
     /// Whether this node is a voter by a committed record, and has the log.
     pub votes: bool,
     /// Whether this node is a copy, and votes only once it has heard all other voters.
@@ -60,6 +62,7 @@ pub fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
         epoch: status.epoch.get(),
         is_empty: raft.log().end() == Offset::ZERO && !raft.is_rejoining(),
         is_rejoining: raft.is_rejoining(),
+        has_leader: raft.has_leader(),
         votes: raft.is_voter()
             && raft.voters().latest_offset() < Some(raft.high_watermark())
             && !raft.is_rejoining(),

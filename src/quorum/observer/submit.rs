@@ -44,6 +44,7 @@ pub async fn submit(
         Command::DeleteTopics { .. }
         | Command::Trash(_)
         | Command::ForgetTiered(_)
+        | Command::SetBucketId(_)
         | Command::CreatePartitions { .. }
         | Command::AlterConfigs { .. }
         | Command::UpdateFeatures { .. }

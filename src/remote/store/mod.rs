@@ -1,5 +1,7 @@
 //! The four operations that klog needs from an object store, for S3 and for a folder.
 
+#[cfg(feature = "s3")]
+mod credentials;
 mod directory;
 #[cfg(feature = "s3")]
 mod s3;

@@ -17,6 +17,7 @@ use object_store::{
     UpdateVersion,
 };
 
+use super::credentials::CredentialsFile;
 use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Version};
 use crate::RemoteError;
 use klog_base::shortened;
@@ -104,6 +105,12 @@ fn with_credentials(
         }
         return Ok(builder);
     }
+    let has_keys = config.access_key_id.is_some() || variable("AWS_ACCESS_KEY_ID").is_some();
+    let named = variable("AWS_SHARED_CREDENTIALS_FILE").filter(|_| !has_keys).map(Into::into);
+    if let Some(path) = config.credentials_file.clone().or(named) {
+        let profile = variable("AWS_PROFILE").unwrap_or_else(|| "default".into());
+        return Ok(builder.with_credentials(Arc::new(CredentialsFile::open(path, profile)?)));
+    }
     let (id, secret, token) = match (&config.access_key_id, &config.secret_access_key) {
         (Some(id), Some(secret)) => (Some(id.clone()), Some(secret.expose().to_owned()), None),
         _ => (
@@ -114,7 +121,8 @@ fn with_credentials(
     };
     let Some((id, secret)) = id.zip(secret) else {
         return Err("there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
-             klog.remote.access.key.id and klog.remote.secret.access.key, or klog.remote.machine.role=true"
+             klog.remote.access.key.id and klog.remote.secret.access.key, or klog.remote.credentials.file, or \
+             klog.remote.machine.role=true"
             .to_owned());
     };
     if let Some(token) = token {

@@ -77,7 +77,8 @@ impl World {
         if self.rng.chance(400) {
             // After a failure the first append begins the epoch.
             let begun = running.log.begin_epoch(self.epoch);
-            replicas.begun = begun.ok().map(|()| (self.epoch, running.log.end().get()));
+            let is_saved = begun.is_ok() && !running.log.has_unsaved_epochs();
+            replicas.begun = is_saved.then(|| (self.epoch, running.log.end().get()));
             self.counts.add("won elections", 1);
             if running.log.is_offline() {
                 self.fail();

@@ -169,7 +169,7 @@ impl Leader {
             archive.append(written.await?, local.end).await?;
         }
         delete_uploaded(&self.log, archive.manifest()?.end(), now);
-        for name in archive.take_garbage().await? {
+        for name in archive.take_garbage(0).await? {
             shared.folder.join(&name).delete_all().await?;
         }
         Ok(())

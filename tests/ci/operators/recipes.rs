@@ -26,7 +26,7 @@ fn follow(nodes: &mut Nodes, heading: &str) {
             let mut command = command
                 .trim()
                 .replace("/backup/klog", &format!("{}.backup", nodes.dir(node).display()));
-            for other in 1..=4 {
+            for other in 1..=6 {
                 command = command.replace(&format!("node{other}"), nodes.at(other));
             }
             if let Some(options) = command.strip_prefix("klog serve ") {
@@ -97,6 +97,20 @@ fn recipe_for_a_backup_brings_its_records_back() {
     nodes.klog("topics delete t --yes").text();
     follow(&mut nodes, "Everything, from a backup");
     nodes.assert_healed(&[1, 2, 3]);
+}
+
+#[test]
+fn recipe_for_a_copy_runs_beside_the_original() {
+    let mut nodes = Nodes::three_peers();
+    (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::STOP));
+    for node in 1..=3 {
+        fs::rename(nodes.back_up(node), nodes.path(&format!("{}.backup", node + 3))).unwrap();
+    }
+    (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::CONT));
+    nodes.write(10);
+    follow(&mut nodes, "Try a backup beside production");
+    let read = |node| nodes.klog_alone(&format!("consume t -e -b {}", nodes.at(node))).text();
+    assert_eq!((read(1).lines().count(), read(4).lines().count()), (110, 100));
 }
 
 /// Each container is a process with a host name of its own, and a file `/etc/hosts` with the names.

@@ -48,17 +48,17 @@ fn only_replica_begins_empty_on_a_new_disk_when_asked() {
 fn moved_folder_votes_once_the_operator_says_so() {
     let mut nodes = Nodes::three_peers();
     nodes.kill(3);
-    nodes.stop(2);
+    [2, 1].into_iter().for_each(|node| nodes.kill(node));
     let moved = nodes.back_up(2);
     nodes.restore(2, &moved);
-    nodes.start_peer(2);
+    [1, 2].into_iter().for_each(|node| nodes.start_peer(node));
     nodes.until_logged(2, "waiting for all other controllers");
     nodes.stop(2);
     nodes
         .klog_alone(&format!("cluster recover --moved --data-dir {}", nodes.dir(2).display()))
         .text();
     nodes.start_peer(2);
-    nodes.until_listening(2);
+    [1, 2].into_iter().for_each(|node| nodes.until_listening(node));
     nodes.write(10);
     nodes.assert_all_records();
 }

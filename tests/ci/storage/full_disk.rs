@@ -83,24 +83,12 @@ fn trimmed_segments_in_a_full_directory_are_removed_at_once() {
         let names = entries.map(|entry| entry.expect("a name").file_name().into_string());
         names.map(|name| name.expect("UTF-8")).collect::<Vec<_>>()
     };
-    let mut trim_before = |offset: i64| {
-        let partition = DeleteRecordsPartition { offset, ..Default::default() };
-        let topic = DeleteRecordsTopic {
-            name: "b".into(),
-            partitions: vec![partition],
-            ..Default::default()
-        };
-        let request =
-            DeleteRecordsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
-        let done = raw.call(2, &request).topics.remove(0).partitions.remove(0);
-        assert_eq!((done.error_code, done.low_watermark), (0, offset));
-    };
-    trim_before(4);
+    trim(&mut raw, 4);
     assert!(files().iter().any(|name| name.ends_with(".deleted")), "file.delete.delay.ms is 60 s");
     set(&two.faults().no_room, true);
     assert_eq!(two.raw().produce("b", &batch(&[b"1"])).error_code, KAFKA_STORAGE_ERROR);
     set(&two.faults().no_room, false);
-    trim_before(8);
+    trim(&mut raw, 8);
     let left = files();
     assert!(!left.iter().any(|name| name.ends_with(".deleted")), "{left:?}");
 }
@@ -171,6 +159,37 @@ fn topic_created_on_a_full_disk_works_once_there_is_space() {
     assert!(two.is_marked_clean(&two.bad()));
     two.launch();
     assert_all_is_well(&two, &["t"]);
+}
+
+#[test]
+fn trim_of_the_active_segment_makes_room() {
+    let mut two = TwoDirs::with_topics();
+    two.stop();
+    let Some(mounted) = Tmpfs::over(&two.bad()) else {
+        println!("NOT TESTED: a trim on a full disk. This process may not mount one");
+        return;
+    };
+    two.launch();
+    let (mut raw, one) = (two.raw(), batch(&[&[7; 100_000]]));
+    for _ in 0..5 {
+        assert_eq!(raw.produce("b", &one).error_code, 0);
+    }
+    fs::write(two.bad().join("filler"), vec![1; 64 << 20]).expect_err("it is smaller");
+    assert_eq!(raw.produce("b", &one).error_code, KAFKA_STORAGE_ERROR);
+    trim(&mut raw, 7);
+    harness::wait::until("there is room", || {
+        (raw.produce("b", &one).error_code == 0).then_some(())
+    });
+    two.stop();
+    drop(mounted);
+}
+
+fn trim(raw: &mut Raw, offset: i64) {
+    let partitions = vec![DeleteRecordsPartition { offset, ..Default::default() }];
+    let topics = vec![DeleteRecordsTopic { name: "b".into(), partitions, ..Default::default() }];
+    let request = DeleteRecordsRequest { topics, timeout_ms: 30_000, ..Default::default() };
+    let done = raw.call(2, &request).topics.remove(0).partitions.remove(0);
+    assert_eq!((done.error_code, done.low_watermark), (0, offset));
 }
 
 #[test]

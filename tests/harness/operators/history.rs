@@ -4,7 +4,7 @@ use std::fs;
 
 use rand::seq::SliceRandom;
 
-use super::disks::{recover, recover_alone};
+use super::disks::recover_alone;
 use super::site::{BROKERS, SPARE, Site};
 use crate::signal::Signal;
 use crate::wait::until;
@@ -75,7 +75,8 @@ pub fn try_backup(site: &mut Site) {
     BROKERS.iter().for_each(|node| site.signal(*node, Signal::CONT));
     let peers = COPIES.map(|node| site.at(node)).join(",");
     let start = |site: &mut Site, node| {
-        let options = format!("--peers {peers} --listen {}", site.at(node));
+        let options =
+            format!("--peers {peers} --listen {} {}", site.at(node), site.bucket_options());
         site.start(node, &options);
     };
     for (node, backup) in COPIES.into_iter().zip(backups) {
@@ -195,5 +196,10 @@ pub fn remove_beside_a_lost_voter(site: &mut Site) {
 /// `klog cluster recover` on the controller that knows most, after all have stopped.
 pub fn recover_needlessly(site: &mut Site) {
     cut_power(site, &site.members());
-    recover(site, site.longest_controller());
+    let survivor = site.longest_controller();
+    recover_alone(site, survivor);
+    // The others would elect a leader without it.
+    site.up(survivor);
+    site.until_listening(survivor);
+    site.all_up();
 }

@@ -1,6 +1,7 @@
 //! The operators' matrix: changes that people make to a cluster, on purpose or by mistake. After each,
 //! the cluster heals by itself, or a node refuses with a command that the test then runs.
 
+mod bucket;
 mod changes;
 mod disks;
 mod history;
@@ -21,6 +22,8 @@ pub struct Action {
 
 pub const ALL: &[Kind] = &[Peers, Voters, Joined, Grown, Separate, Mixed];
 const KLOG: &[Kind] = &[Peers, Voters, Joined, Grown, Separate];
+/// The kinds that may have a tiered load.
+pub const TIERED: &[Kind] = &[Peers, Voters, Joined, Separate];
 const LISTED: &[Kind] = &[Peers, Grown];
 const FIXED: &[Kind] = &[Voters, Separate, Mixed];
 const COMBINED: &[Kind] = &[Peers, Voters, Joined, Grown];
@@ -65,6 +68,9 @@ pub const ACTIONS: &[Action] = &[
     action(16, "stopped when allowed",      KLOG,              history::stop_when_allowed),
     action(16, "removed beside a lost one", &[Peers, Grown, Joined], history::remove_beside_a_lost_voter),
     action(17, "all disks full",            COMBINED,          partitions::fill_all_disks),
+    action(18, "typo in the bucket's URL",  TIERED,            bucket::mistype),
+    action(18, "bucket not mounted",        TIERED,            bucket::unmount),
+    action(18, "older manifests",           TIERED,            bucket::roll_back_manifests),
 ];
 
 const fn action(
@@ -77,6 +83,10 @@ const fn action(
 }
 
 impl Action {
+    pub fn needs_bucket(&self) -> bool {
+        self.row == 18
+    }
+
     pub fn named(name: &str) -> &'static Action {
         ACTIONS.iter().find(|action| action.name == name).expect("an action of the matrix")
     }
@@ -93,7 +103,9 @@ impl Site {
 
     /// Takes random actions that apply to this kind of cluster.
     pub fn take_random(&mut self, count: usize) {
-        let possible = Vec::from_iter(ACTIONS.iter().filter(|it| it.kinds.contains(&self.kind)));
+        let applies =
+            |it: &&Action| it.kinds.contains(&self.kind) && (self.is_tiered || !it.needs_bucket());
+        let possible = Vec::from_iter(ACTIONS.iter().filter(applies));
         for _ in 0..count {
             let action = self.pick(&possible);
             self.take(action);

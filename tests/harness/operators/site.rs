@@ -48,6 +48,8 @@ pub struct Site {
     pub program: PathBuf,
     /// Whether partitions may need an unclean election: the metadata of the survivor can be behind.
     pub has_lost_majority: bool,
+    /// Whether the nodes have a bucket, and most records of the load are only there.
+    pub is_tiered: bool,
     cluster_id: String,
 }
 
@@ -70,13 +72,45 @@ impl Site {
         Site::of(checkout::binary().into(), kind, seed)
     }
 
+    /// The same with a tiered load.
+    pub fn tiered(program: PathBuf, kind: Kind, seed: u64) -> Site {
+        let site = Site::found(program, kind, seed, true);
+        let configs = "-c remote.storage.enable=true -c segment.ms=500 -c local.retention.ms=1000";
+        site.klog(&format!("topics alter {} {configs}", load::TOPIC)).text();
+        site
+    }
+
+    pub fn bucket(&self) -> PathBuf {
+        self.path("bucket")
+    }
+
+    /// The options for the bucket, if there is one.
+    pub fn bucket_options(&self) -> String {
+        let url = format!("--set klog.remote.url=file://{}", self.bucket().display());
+        let options = format!("{url} --set remote.log.manager.task.interval.ms=200");
+        if self.is_tiered { options } else { String::new() }
+    }
+
     /// A cluster that runs this klog.
     pub fn of(program: PathBuf, kind: Kind, seed: u64) -> Site {
+        Site::found(program, kind, seed, false)
+    }
+
+    fn found(program: PathBuf, kind: Kind, seed: u64, is_tiered: bool) -> Site {
         println!("{kind:?}, KLOG_SEED={seed}");
         let (load, nodes, random) = (Load::default(), Nodes::new(), StdRng::seed_from_u64(seed));
         let (first, has_lost_majority, cluster_id) = (1, false, String::new());
-        let mut site =
-            Site { load, nodes, kind, random, first, program, has_lost_majority, cluster_id };
+        let mut site = Site {
+            load,
+            nodes,
+            kind,
+            random,
+            first,
+            program,
+            has_lost_majority,
+            is_tiered,
+            cluster_id,
+        };
         let create = format!("topics create {} -p {}", load::TOPIC, load::PARTITIONS);
         match kind {
             Kind::Grown => {
@@ -213,7 +247,7 @@ impl Site {
                 roles("broker,controller", format!("PLAINTEXT://{at},CONTROLLER://{controller_at}"))
             }
         };
-        format!("{options} --set log.cleaner.backoff.ms=200")
+        format!("{options} --set log.cleaner.backoff.ms=200 {}", self.bucket_options())
     }
 
     /// The log directories of a node.

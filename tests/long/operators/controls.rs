@@ -70,3 +70,8 @@ fn missing_protection_by_retirement_is_found() {
 fn missing_protection_of_the_first_voters_is_found() {
     assert_found("FirstVoters", "Peers/list reordered", &["serves before its controllers vote"]);
 }
+
+#[test]
+fn missing_protection_by_the_id_of_the_bucket_is_found() {
+    assert_found("BucketId", "Peers/typo in the bucket's URL", &["written to the wrong bucket"]);
+}

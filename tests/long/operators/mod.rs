@@ -2,7 +2,7 @@
 //! and several run at a time: they wait more than they work.
 //!
 //! `KLOG_CASE='Peers/empty disk/7'` repeats a case: the kind of cluster, the action or `random`, and the
-//! seed. `KLOG_SEED` repeats a campaign.
+//! seed. With an odd seed, the load is tiered. `KLOG_SEED` repeats a campaign.
 
 #[cfg(feature = "unprotected")]
 mod controls;
@@ -15,7 +15,7 @@ use std::thread;
 use std::time::Instant;
 
 use harness::operators::site::{KAFKA, Kind, Site};
-use harness::operators::{ACTIONS, ALL, Action};
+use harness::operators::{ACTIONS, ALL, Action, TIERED};
 use harness::seed;
 use rand::RngExt;
 
@@ -61,7 +61,12 @@ fn run_case(case: &str) {
         panic!("KIND/ACTION/SEED")
     };
     let kind = ALL.iter().find(|known| format!("{known:?}") == kind).expect("a kind of cluster");
-    let mut site = Site::new(*kind, seed.parse().expect("a seed"));
+    let seed: u64 = seed.parse().expect("a seed");
+    let needs_bucket = action != "random" && Action::named(action).needs_bucket();
+    let mut site = match needs_bucket || seed % 2 == 1 && TIERED.contains(kind) {
+        true => Site::tiered(harness::checkout::binary().into(), *kind, seed),
+        false => Site::new(*kind, seed),
+    };
     match action {
         "random" => site.take_random(STEPS),
         name => site.take(Action::named(name)),

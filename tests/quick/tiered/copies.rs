@@ -75,3 +75,45 @@ fn copy_beside_the_running_original_only_reads() {
     nodes.stop(2);
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..300));
 }
+
+#[test]
+fn copy_of_a_cluster_reads_the_bucket_and_changes_nothing() {
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    fs::rename(nodes.back_up(1), nodes.dir(2)).unwrap();
+    let dir = nodes.dir(2).display().to_string();
+    nodes.klog_alone(&format!("cluster recover --as-copy --yes --data-dir {dir}")).text();
+    let before = files_below(&bucket(&nodes));
+    start(&mut nodes, 2, "").fill(100..200);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..200));
+    nodes.klog("cluster").text();
+    nodes.klog("topics delete t --purge --yes").text();
+    nodes.stop(2);
+    assert_eq!(files_below(&bucket(&nodes)), before);
+}
+
+#[test]
+fn node_with_the_address_of_another_bucket_uploads_nothing() {
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    let other = nodes.path("other");
+    fs::create_dir(&other).unwrap();
+    start(&mut nodes, 1, &format!("--set klog.remote.url=file://{}", other.display()));
+    nodes.klog(&format!("topics create new {}", SMALL_TOPIC)).text();
+    nodes.until_logged(1, "this is not the cluster's bucket");
+    assert_eq!(files_below(&other), [""; 0].map(std::path::PathBuf::from));
+}
+
+#[test]
+fn objects_outlive_their_manifest_for_a_grace_period() {
+    let (mut nodes, _) = with_records(100);
+    let blocks = |nodes: &Nodes| logs_below(&bucket(nodes));
+    nodes.stop(1);
+    start(&mut nodes, 1, "--set remote.log.manager.task.interval.ms=60000");
+    let first = blocks(&nodes).remove(0);
+    nodes.klog("topics trim t --before 50 --yes").text();
+    nodes.stop(1);
+    assert!(first.exists());
+    start(&mut nodes, 1, "");
+    harness::wait::until("the objects are deleted", || (!first.exists()).then_some(()));
+}

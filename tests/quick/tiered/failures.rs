@@ -41,6 +41,12 @@ fn empty_bucket_is_no_reason_to_skip_records() {
     fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
     fs::create_dir(bucket(&nodes)).unwrap();
     let mut raw = start(&mut nodes, 1, "");
+    nodes.until_logged(1, "write the id into that object");
+    let id = files_below(&nodes.path("away")).into_iter().find(|it| it.ends_with("bucket.id"));
+    let id = id.unwrap();
+    let copy = bucket(&nodes).join(id.strip_prefix(nodes.path("away")).unwrap());
+    fs::create_dir(copy.parent().unwrap()).unwrap();
+    fs::copy(id, copy).unwrap();
     nodes.until_logged(1, "partition.json is missing");
     raw.fill(100..150);
     assert_eq!(

@@ -4,6 +4,7 @@ mod cluster;
 mod copies;
 mod failures;
 mod reads;
+mod recall;
 mod restore;
 mod topics;
 

@@ -194,3 +194,19 @@ fn partition_added_after_a_restore_is_empty() {
     nodes.klog_with("produce t -p 1", b"first\n").text();
     assert_eq!(nodes.klog("consume t -p 1 -e").text(), "first\n");
 }
+
+#[test]
+fn copied_topic_needs_no_old_folder() {
+    let (mut nodes, _) = with_records(100);
+    nodes.wipe(1);
+    let old = nodes.path("old");
+    fs::rename(bucket(&nodes), &old).unwrap();
+    start(&mut nodes, 2, "");
+    let restore = format!("topics restore t --copy --from file://{}", old.display());
+    let end = nodes.json(&restore)[0]["partitions"][0]["end"].as_i64().unwrap();
+    fs::remove_dir_all(old).unwrap();
+    nodes.stop(2);
+    start(&mut nodes, 2, "");
+    assert!(end >= 80);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..end));
+}

@@ -15,7 +15,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use klog_base::{TopicName, utc_time};
 use klog_broker::{
-    Broker, Loggers, adopt_id, check_metrics_token, check_self, load_certificates, sasl_listeners,
+    Broker, Loggers, adopt_id, check_bucket, check_metrics_token, check_self, load_certificates,
+    sasl_listeners,
 };
 use klog_config::{BrokerConfig, Topology};
 use klog_log::partition_of;
@@ -73,7 +74,9 @@ fn run_node(
     if args.check {
         let issuers = runtime.block_on(issuers(&loaded.config))?;
         let old = runtime.block_on(takeover::describe(&loaded.config))?;
-        return confirm(args.config.as_deref(), &loaded.config, &(issuers + &old));
+        let bucket = runtime.block_on(check_bucket(&loaded.config))?;
+        let bucket = bucket.map_or(String::new(), |line| line + "\n");
+        return confirm(args.config.as_deref(), &loaded.config, &(issuers + &old + &bucket));
     }
     neighbours::require_listener(args, &loaded.config)?;
     loaded.config.log_dirs.iter().try_for_each(|dir| cluster::refuse_cluster(dir))?;

@@ -5,7 +5,7 @@ use klog_base::TopicName;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
 
 use super::change::TopicChange;
-use super::explain_topic;
+use super::{explain_topic, untiering};
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster;
 use crate::connect::explain;
@@ -44,6 +44,9 @@ pub struct Args {
         conflicts_with_all = ["configs", "unset", "partitions"]
     )]
     replication_factor: Option<u16>,
+    /// Turn tiered storage off even if `topics recall` has not copied all records
+    #[arg(short, long)]
+    yes: bool,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -67,6 +70,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let mut outcome = Outcome::new(dry_run, args.common.format);
     if !changes.is_empty() {
+        if untiering::is_asked_for(&changes) {
+            // The broker's objections come first.
+            alter_configs(&admin, name, &changes, true).await?;
+            untiering::check(&admin, name, args.yes).await?;
+        }
         alter_configs(&admin, name, &changes, dry_run).await?;
         for (key, value) in &changes {
             let (change, what) = match value {

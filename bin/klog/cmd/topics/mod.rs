@@ -9,9 +9,11 @@ mod delete;
 mod describe;
 mod list;
 mod offsets;
+mod recall;
 mod restore;
 mod trim;
 mod undelete;
+mod untiering;
 
 use clap::Subcommand;
 use klog_base::{ErrorCode, TopicId, TopicName};
@@ -48,6 +50,7 @@ enum Command {
     Delete(delete::Args),
     Undelete(undelete::Args),
     Restore(restore::Args),
+    Recall(recall::Args),
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
@@ -67,6 +70,7 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Delete(args) => delete::run(args).await,
         Command::Undelete(args) => undelete::run(args).await,
         Command::Restore(args) => restore::run(args).await,
+        Command::Recall(args) => recall::run(args).await,
     }
 }
 

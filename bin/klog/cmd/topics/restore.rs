@@ -6,10 +6,16 @@ use std::ops::Range;
 use anyhow::{Context as _, anyhow};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use klog_base::{ErrorCode, TopicName};
-use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, NewTopic, OffsetSpec};
+use klog_client::{
+    Admin, ClusterDescription, CommittedOffset, ConfigResource, GroupOffsets, Isolation, NewTopic,
+    OffsetSpec,
+};
 use klog_config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
-use klog_remote::catalog::{Catalog, FoundTopic, GroupOffset, load_offsets, offset_copies};
-use klog_remote::{Limits, Manifest};
+use klog_remote::catalog::{
+    Catalog, FoundTopic, GroupOffset, cluster_folder, load_offsets, offset_copies,
+};
+use klog_remote::{Limits, Manifest, RemoteFolder};
+use klog_survey::settings;
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
@@ -21,7 +27,7 @@ use crate::{cluster, values};
 
 const PARALLEL_REQUESTS: usize = 16;
 
-/// Bring tiered topics from a bucket into this cluster, without copying their records
+/// Bring tiered topics from a bucket into this cluster
 ///
 /// A topic returns with its partitions, its configs, each uploaded record at its offset, and the
 /// offsets of its groups as of their last copy. Records that were only on the old cluster's disks
@@ -44,6 +50,11 @@ pub struct Args {
     /// Replicas per partition [default: as before, as far as there are brokers]
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
+    /// First copy the objects into this cluster's bucket, so that the old folder can go
+    ///
+    /// The command needs keys that can write there.
+    #[arg(long)]
+    copy: bool,
     #[command(flatten)]
     bucket: BucketArgs,
     #[command(flatten)]
@@ -89,11 +100,23 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     }
     let offsets = group_offsets(&topics, &mut outcome).await?;
     let brokers = i16::try_from(target.brokers.len()).unwrap_or(i16::MAX);
+    let copies = match args.copy {
+        true => Some(folder_for_copies(&admin, &args, &target).await?),
+        false => None,
+    };
     for topic in &topics {
         let offsets = offsets.get(&topic.document.id).map_or(&[][..], Vec::as_slice);
         let replicas =
             args.replication_factor.unwrap_or(topic.document.replication_factor.min(brokers));
-        match restore(&admin, topic, (replicas, offsets), args.change.dry_run, &mut outcome).await {
+        let restored = async {
+            let copy = match copies.as_ref().filter(|_| !args.change.dry_run) {
+                Some(folder) => Some(copy(&admin, topic, replicas, folder).await?),
+                None => None,
+            };
+            let topic = copy.as_ref().unwrap_or(topic);
+            restore(&admin, topic, (replicas, offsets), &args, &mut outcome).await
+        };
+        match restored.await {
             Ok(restored) => report(&restored, &mut outcome)?,
             Err(error) => outcome.failed(error),
         }
@@ -106,6 +129,33 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
     }
     outcome.finish()
+}
+
+/// The folder beside this cluster's own. Its brokers only read there, as in any source of a restore.
+async fn folder_for_copies(
+    admin: &Admin,
+    args: &Args,
+    target: &ClusterDescription,
+) -> anyhow::Result<RemoteFolder> {
+    let broker = target.brokers.first().map(|broker| ConfigResource::Broker(Some(broker.id)));
+    let configs = settings::configs(admin, broker.into_iter()).await.into_values().next();
+    let configs = configs.transpose().map_err(explain)?.unwrap_or_default();
+    let url = settings::value(&configs, "klog.remote.url").and_then(|it| BucketUrl::parse(it).ok());
+    let url = url.context("the brokers have no klog.remote.url to copy the records to")?;
+    Ok(cluster_folder(&args.bucket.open(&url)?, &format!("{}-restored", target.cluster_id)))
+}
+
+async fn copy(
+    admin: &Admin,
+    topic: &FoundTopic,
+    replicas: i16,
+    folder: &RemoteFolder,
+) -> anyhow::Result<FoundTopic> {
+    let name = TopicName::new(&topic.document.name)?;
+    // A topic that is in the way may read an earlier copy.
+    create(admin, &name, topic, topic.document.configs.clone(), replicas, true).await?;
+    note(format!("copying topic {name} to {}", folder.url()));
+    topic.copy_to(folder).await.with_context(|| format!("cannot copy topic {name}"))
 }
 
 /// Chooses one topic of the bucket for each name. `live` has the ids of this cluster's topics: new
@@ -180,10 +230,10 @@ async fn restore(
     admin: &Admin,
     topic: &FoundTopic,
     (replicas, offsets): (i16, &[GroupOffset]),
-    dry_run: bool,
+    args: &Args,
     outcome: &mut Outcome,
 ) -> anyhow::Result<RestoredTopic> {
-    let name = TopicName::new(&topic.document.name)?;
+    let (name, dry_run) = (TopicName::new(&topic.document.name)?, args.change.dry_run);
     let failed = || format!("cannot restore topic {name}");
     let load = async |partition: i32| {
         let folder = topic.partition(partition);
@@ -239,7 +289,7 @@ async fn restore(
         };
         groups.entry(group).or_default().insert((name.clone(), *partition), committed);
     }
-    if partitions.iter().any(|it| it.end > it.earliest) {
+    if !args.copy && partitions.iter().any(|it| it.end > it.earliest) {
         note(format!(
             "topic {name} reads its old records in {}; they are lost if the old cluster deletes them",
             topic.folder.url()
