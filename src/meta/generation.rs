@@ -199,7 +199,7 @@ mod tests {
         let second = counters(&forked(backup(), &fork(5, NOW_MS + 60_000)));
         assert!(second.0 >= first.0 + 1_000_000 && second.1 >= first.1 + 60, "{second:?}");
         let without_clock = counters(&forked(backup(), &fork(5, 0)));
-        assert_eq!(without_clock, (PRODUCER_ID_STEP, EPOCH_STEP));
+        assert_eq!(without_clock, (PRODUCER_ID_STEP, counters(&backup()).1 + EPOCH_STEP));
     }
 
     #[test]

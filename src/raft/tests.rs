@@ -413,6 +413,9 @@ fn removed_leader_resigns_when_the_removal_is_committed() {
     let mut node = Node::leader();
     let now = node.raft.epoch();
     node.ask(fetch(2, now, node.raft.log().last()));
+    let refused = node.ask(Request::RemoveVoter(replica(1))).map(|it| it.error);
+    assert_eq!(refused, Some(ErrorCode::RequestTimedOut), "voter 3 may be down");
+    node.ask(fetch(3, now, node.raft.log().last()));
     assert_eq!(node.ask(Request::RemoveVoter(replica(1))), None, "not committed yet");
     node.ask(fetch(2, now, node.raft.log().last()));
     assert_eq!(node.role(), "leader", "one of the two voters");

@@ -27,6 +27,7 @@ fn follow(nodes: &mut Nodes, heading: &str) {
                 .trim()
                 .replace("/backup/klog", &format!("{}.backup", nodes.dir(node).display()));
             for other in 1..=6 {
+                command = command.replace(&format!("node{other}:9092"), nodes.at(other));
                 command = command.replace(&format!("node{other}"), nodes.at(other));
             }
             if let Some(options) = command.strip_prefix("klog serve ") {
