@@ -26,6 +26,8 @@ pub enum InvalidTopicName {
 impl TopicName {
     /// The longest name in bytes; the partition's folder adds `-` and a number.
     pub const MAX_LEN: usize = 249;
+    /// The topic of a schema registry.
+    pub const SCHEMAS: &str = "_schemas";
 
     /// Checks a name.
     ///
@@ -61,6 +63,12 @@ impl TopicName {
                 | "__share_group_state"
                 | "__cluster_metadata"
         )
+    }
+
+    /// Whether the cluster or a tool keeps its state in the topic: internal topics, the schemas of a
+    /// registry, and the state of a mirror.
+    pub fn holds_state(&self) -> bool {
+        self.is_internal() || self.as_str() == TopicName::SCHEMAS || self.starts_with("__klog_")
     }
 
     /// The name with `.` as `_`. Kafka's metrics cannot tell the two apart, so it refuses topics

@@ -17,7 +17,7 @@ pub fn log_overruled_configs(storage: &Storage) {
     let warn = |key: &str, own: &str, used: &str| {
         if !own.eq_ignore_ascii_case(used.trim()) {
             tracing::warn!(
-                "{key}={own} has no effect in this node's configuration, the cluster has {used}: `klog cluster configs --set {key}={own}` changes it"
+                "{key}={own} has no effect in this node's configuration, the cluster has {used}: `klog cluster configs -c {key}={own}` changes it"
             );
         }
     };

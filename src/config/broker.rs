@@ -170,7 +170,7 @@ broker_config! {
     "klog.sendfile", Boolean, "true", sendfile: bool, |v| boolean(v)?,
         "Sends fetched batches from the file to the socket with `sendfile`, without copying them into a buffer.";
     "klog.topic.trash.ms", Long, "3600000" " (1 hour)", trash_ms: i64, |v| number(v, 0, LONG)?,
-        "How long `klog topics undelete` can bring a deleted topic back, in ms. If `file.delete.delay.ms` or `log.segment.delete.delay.ms` is set, that delay applies. In a cluster, the value of the active controller counts.";
+        "How long `klog topics undelete` can bring a deleted topic back, in ms. A topic's own `file.delete.delay.ms` wins; `log.segment.delete.delay.ms` applies if only that key is set. In a cluster, the value of the active controller counts.";
     "klog.zookeeper.projection", Boolean, "false", zookeeper_projection: bool, |v| boolean(v)?,
         "Keeps the znodes of brokers, controller, topics and partition states in `zookeeper.connect` up to date, for tools that still read them there.";
     "leader.imbalance.check.interval.seconds", Long, "300" [Cluster], imbalance_check_s: i64, |v| number(v, 1, LONG)?,

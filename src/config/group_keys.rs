@@ -113,13 +113,14 @@ impl BrokerConfig {
             let assignors = || self.kafka_value("group.streams.assignors").unwrap_or_default();
             match value.trim().parse::<i64>() {
                 Ok(number) if is_bounded && !(least..=most).contains(&number) => {
-                    Err(match (least, most) {
-                        (i64::MIN, most) => format!("must be at most {most}, as the broker says"),
-                        (least, i64::MAX) => {
-                            format!("must be at least {least}, as the broker says")
-                        }
-                        _ => format!("must be in the range {least} to {most}, as the broker says"),
-                    })
+                    let which = if number < least { "min" } else { "max" };
+                    let key = bound_key(name, which).unwrap_or_default();
+                    let range = match (least, most) {
+                        (i64::MIN, most) => format!("at most {most}"),
+                        (least, i64::MAX) => format!("at least {least}"),
+                        _ => format!("in the range {least} to {most}"),
+                    };
+                    Err(format!("must be {range}, as the broker says in {key}"))
                 }
                 _ if name == "errors.deadletterqueue.topic.name"
                     && !value.trim().is_empty()
@@ -186,11 +187,7 @@ impl BrokerConfig {
     /// The broker's limits for a group's value. Those of `share.session.timeout.ms` are
     /// `group.share.min.session.timeout.ms` and `group.share.max.session.timeout.ms`.
     fn group_bounds(&self, name: &str) -> (i64, i64) {
-        let bound = |which: &str| {
-            let (kind, rest) = name.split_once('.')?;
-            let key = format!("group.{kind}.{which}.{}", rest.trim_start_matches("num."));
-            self.kafka_value(&key)?.trim().parse::<i64>().ok()
-        };
+        let bound = |which| self.kafka_value(&bound_key(name, which)?)?.trim().parse::<i64>().ok();
         (bound("min").unwrap_or(i64::MIN), bound("max").unwrap_or(i64::MAX))
     }
 
@@ -202,10 +199,23 @@ impl BrokerConfig {
     }
 }
 
+/// The broker's key that limits a config of groups. `which` is `min` or `max`.
+fn bound_key(name: &str, which: &str) -> Option<String> {
+    let (kind, rest) = name.split_once('.')?;
+    Some(format!("group.{kind}.{which}.{}", rest.trim_start_matches("num.")))
+}
+
+/// Whether a key of the broker limits the values that groups may set.
+pub(super) fn limits_group_config(key: &str) -> bool {
+    let bounds = |spec: &KeySpec| ["min", "max"].map(|which| bound_key(spec.key.name, which));
+    GROUP_KEYS.iter().flat_map(bounds).flatten().any(|bound| bound == key)
+}
+
 fn dead_letter_topic(value: &str) -> Result<(), InvalidValue> {
-    match value.starts_with("__") {
-        true => Err("must not begin with __".into()),
-        false => Ok(()),
+    match value.trim() {
+        "" => Ok(()),
+        name if name.starts_with("__") => Err("must not begin with __".into()),
+        name => klog_base::TopicName::new(name).map(drop).map_err(|error| error.to_string()),
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::broker::{BrokerConfig, ROWS};
 use super::broker_values::{coarseness, synonym};
+use super::group_keys::limits_group_config;
 use super::key::Key;
 use super::key_table::{Flag, Row};
 use super::listener::Listener;
@@ -92,7 +93,9 @@ impl BrokerConfig {
         for (at, entry) in others {
             match checker.check(entry) {
                 Ok(Accepted::Known) => {
-                    without_effect.push((at, entry.key.clone()));
+                    if !limits_group_config(&entry.key) {
+                        without_effect.push((at, entry.key.clone()));
+                    }
                     unused.insert(entry.key.clone(), entry.value.trim().to_owned());
                 }
                 Ok(Accepted::Unknown) => unknown.push(entry.key.clone()),

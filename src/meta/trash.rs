@@ -105,11 +105,13 @@ pub struct TrashTime {
 }
 
 impl TrashTime {
-    /// A delay for deleting files that the operator has set wins over `klog.topic.trash.ms`.
+    /// Without a `klog.topic.trash.ms` of the operator, a delay that was set for deleting files applies.
     pub fn of(config: &BrokerConfig, image: &Image, now: Millis) -> TrashTime {
-        let key = "log.segment.delete.delay.ms";
-        let is_set = config.sources.contains_key(key)
-            || image.broker_configs(config.node_id).any(|(name, _)| name == key);
+        let is_set = |key: &str| {
+            config.sources.contains_key(key)
+                || image.broker_configs(config.node_id).any(|(name, _)| name == key)
+        };
+        let is_set = is_set("log.segment.delete.delay.ms") && !is_set("klog.topic.trash.ms");
         let delay = || super::topic_defaults(config, image).file_delete_delay_ms;
         TrashTime { now, ms: if is_set { delay() } else { config.trash_ms } }
     }

@@ -10,9 +10,6 @@ use crate::error::MoveError;
 use crate::inventory::{Inventory, Placed};
 use crate::solver::{self, Replicas};
 
-/// The controllers also give the registry's topic more replicas when brokers join.
-const SCHEMAS: &str = "_schemas";
-
 #[derive(Default)]
 pub struct MovePlan {
     pub moves: Vec<Move>,
@@ -111,7 +108,7 @@ impl MovePlan {
     /// # Errors
     /// The same.
     pub fn remove(inventory: &Inventory, node: i32) -> Result<MovePlan, MoveError> {
-        MovePlan::without(inventory, node, &|topic| topic.is_internal() || **topic == *SCHEMAS)
+        MovePlan::without(inventory, node, &TopicName::holds_state)
     }
 
     fn without(

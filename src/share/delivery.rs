@@ -34,6 +34,8 @@ enum Status {
         is_rejected: bool,
     },
     Archived,
+    /// Released after its last delivery. [`Delivery::change`] notes this, and keeps another status.
+    GivenUp,
 }
 
 const READY: Status = Status::Available(i64::MIN);
@@ -105,13 +107,16 @@ pub struct Delivery {
     runs: Runs<Run>,
     /// The changes that the share coordinator lacks.
     unstored: Vec<StateRange>,
+    /// The first and last offsets of records that were given up, and are not reported yet.
+    given_up: Vec<(i64, i64)>,
 }
 
 impl Delivery {
     /// Continues from a stored state, which has a start offset.
     pub fn new(state: &ShareState, rules: DeliveryRules) -> Delivery {
         let (start, runs, unstored) = (state.start, Runs::default(), Vec::new());
-        let mut delivery = Delivery { rules, start, end: start, runs, unstored };
+        let mut delivery =
+            Delivery { rules, start, end: start, runs, unstored, given_up: Vec::new() };
         for range in state.ranges.iter().filter(|it| start <= it.last && it.last < i64::MAX) {
             let StateRange { first, last, deliveries, .. } = *range;
             let status = match range.state {
@@ -287,6 +292,20 @@ impl Delivery {
         });
     }
 
+    /// Releases all records of a member that has not judged them, as if it had never got them.
+    pub fn take_back(&mut self, member: &str) {
+        let held = self.runs.iter().filter(|(.., run)| run.is_held_by(member));
+        for (first, last, run) in Vec::from_iter(held.map(|(a, b, run)| (a, b, run.clone()))) {
+            self.runs.set(first, last, Run { deliveries: run.deliveries - 1, ..run });
+        }
+        self.release(member);
+    }
+
+    /// The ranges of records that have reached the limit of deliveries since the last call.
+    pub fn take_given_up(&mut self) -> Vec<(i64, i64)> {
+        std::mem::take(&mut self.given_up)
+    }
+
     /// Releases the records whose locks have run out. Returns their number.
     pub fn expire_locks(&mut self, now: i64) -> i64 {
         let is_over =
@@ -346,13 +365,17 @@ impl Delivery {
         let changed = self.runs.within(first, last).filter_map(|(first, last, run)| {
             Some((first, last, Run { status: new(run, &self.rules)?, deliveries: run.deliveries }))
         });
-        for (first, last, run) in Vec::from_iter(changed) {
+        for (first, last, mut run) in Vec::from_iter(changed) {
+            if run.status == Status::GivenUp {
+                self.given_up.push((first, last));
+                run.status = failed(&self.rules, false);
+            }
             let state = match run.status {
                 Status::Available(_) => Some(0),
                 Status::Acquired { .. } => None,
                 Status::Acknowledged => Some(2),
                 Status::Archiving { .. } => Some(3),
-                Status::Archived => Some(4),
+                Status::Archived | Status::GivenUp => Some(4),
             };
             let deliveries = run.deliveries;
             self.unstored.extend(state.map(|state| StateRange { first, last, state, deliveries }));
@@ -384,11 +407,7 @@ impl Delivery {
 }
 
 fn released(run: &Run, rules: &DeliveryRules, from: i64) -> Status {
-    if run.deliveries >= rules.max_deliveries {
-        failed(rules, false)
-    } else {
-        Status::Available(from)
-    }
+    if run.deliveries >= rules.max_deliveries { Status::GivenUp } else { Status::Available(from) }
 }
 
 fn failed(rules: &DeliveryRules, is_rejected: bool) -> Status {

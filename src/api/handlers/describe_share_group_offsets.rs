@@ -91,6 +91,8 @@ async fn offsets(node: &Node, key: &ShareKey) -> Partition {
     if state.start >= 0
         && state.complete >= 0
         && let Some(end) = node.share_states.end_offset(key).await
+        // The log has lost records, and its leader has yet to move the group back.
+        && state.start <= end
     {
         lag = (end - state.start - i64::from(state.complete)).max(0);
     }

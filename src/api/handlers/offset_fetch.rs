@@ -8,12 +8,17 @@
 //! - v9: members of consumer groups (KIP-848)
 //! - v10: topic ids
 
+use std::time::Duration;
+
+use tokio::time::{Instant, timeout_at};
+
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::handlers::common::durable_reply::once_durable;
 use crate::table::{FETCH_IN_GROUP, FETCH_OFFSET};
 use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_coordinator::{CommittedInGroup, Durable, existing_partition, until_durable};
 use klog_group::CommittedOffset;
+use klog_meta::Image;
 use klog_node::Call;
 use klog_node::Node;
 use klog_server::Reply;
@@ -23,13 +28,38 @@ use klog_wire::offset_fetch::{
     OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
 
+/// The time that this node's metadata may be behind those of the node that the client has asked.
+const METADATA_LAG: Duration = Duration::from_secs(1);
+
 pub fn handle(call: Call<OffsetFetchRequest>) -> Reply<OffsetFetchResponse> {
     let Call { node, version, request, .. } = call;
+    if node.cluster.is_none() || !names_trashed_topic(&node.image(), &request) {
+        return answer(&node, version, request);
+    }
+    // The topic may have returned. "No offset" would make its consumers start again.
+    Reply::Blocked(Box::pin(async move {
+        let (mut changes, deadline) = (node.store.changes(), Instant::now() + METADATA_LAG);
+        while names_trashed_topic(&node.image(), &request)
+            && matches!(timeout_at(deadline, changes.changed()).await, Ok(Ok(())))
+        {}
+        answer(&node, version, request)
+    }))
+}
+
+fn names_trashed_topic(image: &Image, request: &OffsetFetchRequest) -> bool {
+    let in_groups = || request.groups.iter().flat_map(|group| group.topics.iter().flatten());
+    image.trash().filter(|it| !it.is_restored() && image.topic(it.name()).is_none()).any(|entry| {
+        request.topics.iter().flatten().any(|topic| *topic.name == *entry.name())
+            || in_groups().any(|topic| *topic.name == *entry.name() || topic.topic_id == entry.id)
+    })
+}
+
+fn answer(node: &Node, version: i16, request: OffsetFetchRequest) -> Reply<OffsetFetchResponse> {
     let options = OffsetFetchOptions { version, stable: request.require_stable };
     if version >= 8 {
         let mut waits = Vec::new();
         let fetch = |group| {
-            let (response, durable) = fetch_group(&node, options, group);
+            let (response, durable) = fetch_group(node, options, group);
             waits.extend(durable);
             response
         };
@@ -43,7 +73,7 @@ pub fn handle(call: Call<OffsetFetchRequest>) -> Reply<OffsetFetchResponse> {
     let topics = request.topics.map(|topics| topics.into_iter().map(to_v8_topic).collect());
     let group =
         OffsetFetchRequestGroup { group_id: request.group_id, topics, ..Default::default() };
-    let (group, durable) = fetch_group(&node, options, group);
+    let (group, durable) = fetch_group(node, options, group);
     if durable.is_none() {
         return Reply::ready(to_v7_response(version, group));
     }
@@ -105,6 +135,8 @@ fn fetch_group(
     group: OffsetFetchRequestGroup,
 ) -> (OffsetFetchResponseGroup, Durable) {
     let OffsetFetchRequestGroup { group_id, topics, member_id, member_epoch, .. } = group;
+    // The coordinator's view is at least as new, so it has the offsets of each topic in this one.
+    let image = node.image();
     let committed = node.groups.committed_offsets(&group_id, member_id.as_ref(), member_epoch);
     let topics = match (topics, &committed) {
         // Only version 1 has no error for the whole group.
@@ -112,7 +144,7 @@ fn fetch_group(
         (Some(topics), _) => {
             let committed = committed.as_ref().ok();
             let topics = topics.into_iter();
-            topics.map(|topic| fetch_topic(node, options, topic, committed)).collect()
+            topics.map(|topic| fetch_topic(&image, options, topic, committed)).collect()
         }
         (None, Ok(committed)) => fetch_all_topics(node, options, committed),
         (None, Err(_)) => Vec::new(),
@@ -128,13 +160,12 @@ fn fetch_group(
 
 /// `committed` is `None` if the group has an error.
 fn fetch_topic(
-    node: &Node,
+    image: &Image,
     options: OffsetFetchOptions,
     topic: OffsetFetchRequestTopics,
     committed: Option<&CommittedInGroup>,
 ) -> OffsetFetchResponseTopics {
     let OffsetFetchRequestTopics { name, topic_id, partition_indexes, .. } = topic;
-    let image = node.image();
     let known = match options.version {
         10.. => image.topic_by_id(topic_id),
         _ => image.topic(&name),

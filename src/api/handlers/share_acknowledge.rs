@@ -1,5 +1,8 @@
 //! ShareAcknowledge (key 79), v1 and v2. The response waits until the share coordinator has stored the
 //! acknowledgements. v2: renewal of locks (KIP-1222).
+//!
+//! klog's own tag on the last request of a session says that the member has not judged its other
+//! records, so their delivery does not count. The response repeats the tag.
 
 use super::common::share_session::{CLOSE, MemberCall};
 use crate::authorization::{Access, Checked, Guarded};
@@ -7,11 +10,11 @@ use crate::table::ACKNOWLEDGE_IN_GROUP;
 use klog_base::group_by_topic;
 use klog_node::Call;
 use klog_server::Reply;
-use klog_wire::Fields;
 use klog_wire::share_acknowledge::{
     NodeEndpoint, PartitionData, ShareAcknowledgeRequest, ShareAcknowledgeResponse,
     ShareAcknowledgeTopicResponse,
 };
+use klog_wire::{Fields, UnknownTags};
 
 pub fn handle(call: Call<ShareAcknowledgeRequest>) -> Reply<ShareAcknowledgeResponse> {
     let (request, epoch) = (&call.request, call.request.share_session_epoch);
@@ -30,8 +33,9 @@ pub fn handle(call: Call<ShareAcknowledgeRequest>) -> Reply<ShareAcknowledgeResp
             storing.push((id, member.acknowledge(id, batches, request.is_renew_ack)));
         }
     }
+    let are_unused = request.unknown_tags.klog().is_some();
     if epoch == CLOSE {
-        member.close();
+        member.close(are_unused);
     }
     Reply::later(async move {
         let mut partitions = Vec::new();
@@ -59,6 +63,7 @@ pub fn handle(call: Call<ShareAcknowledgeRequest>) -> Reply<ShareAcknowledgeResp
             acquisition_lock_timeout_ms: member.session.config.lock_ms,
             responses: group_by_topic(partitions).into_iter().map(topic).collect(),
             node_endpoints: endpoints.collect(),
+            unknown_tags: UnknownTags::klog_flag(are_unused),
             ..Default::default()
         }
     })

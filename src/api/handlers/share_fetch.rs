@@ -73,7 +73,7 @@ fn begin(
     });
     let storing = storing.collect();
     if epoch == CLOSE {
-        member.close();
+        member.close(false);
     }
     Ok((member, storing))
 }

@@ -1,4 +1,4 @@
-//! The lag of consumer groups, in records and in time. The time needs a look into the log for each
+//! The lag of groups, in records and in time. The time needs a look into the log for each
 //! partition with lag whose group has moved since the last scrape, up to a limit.
 
 use std::collections::{BTreeMap, HashMap};
@@ -105,6 +105,15 @@ pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
         if lookup.is_exhausted() {
             unfinished.get_or_insert(begin + at);
         }
+    }
+    for (key, start, finished) in node.share_states.coordinator.positions() {
+        let Some(topic) = node.partitions.topic_by_id(key.topic_id) else { continue };
+        let Some(partition) = online(&topic, key.partition) else { continue };
+        let (records, ms) = lookup.lag(&topic, partition, start);
+        let records = records.saturating_sub(u64::try_from(finished).unwrap_or(0));
+        stats.unknown += u64::from(ms.is_none());
+        let lag = stats.lags.entry((key.group, topic.name.as_str().into())).or_default();
+        lag.add(Lag { records, ms: ms.unwrap_or(0) });
     }
     *cache = LagCache { times: lookup.used, begin: unfinished.unwrap_or(0) };
     stats

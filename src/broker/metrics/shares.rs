@@ -31,6 +31,11 @@ pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
             "Records whose member did not acknowledge them in time",
             &stats.expired_locks,
         ),
+        (
+            "klog_share_given_up_records",
+            "Records that have reached the limit of deliveries",
+            &stats.given_up,
+        ),
         ("klog_share_dead_letters", "Dead letters that were stored", &stats.dead_letters),
         ("klog_share_state_writes", "Writes of this broker to share coordinators", &stats.writes),
     ]

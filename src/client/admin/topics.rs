@@ -209,11 +209,29 @@ impl Admin {
         in_batches(topics, async |topics| self.create_some(topics, validate_only).await).await
     }
 
-    async fn create_some(
+    /// The replicas and the configs that a topic of this name would get by default. The brokers hide
+    /// both from a user who may not describe the topic's configs.
+    ///
+    /// # Errors
+    /// If the topic could not be created.
+    pub async fn new_topic_defaults(
+        &self,
+        name: &TopicName,
+    ) -> Result<(Option<usize>, std::collections::BTreeMap<String, String>), ClientError> {
+        let response = self.request_topics(&[NewTopic::new(name.clone())], true).await?;
+        let topic = missing(response.topics.first(), name)?;
+        checked(name, topic.error_code, topic.error_message.as_ref())?;
+        let configs = topic.configs.iter().flatten();
+        let configs =
+            configs.filter_map(|it| Some((it.name.to_string(), it.value.as_ref()?.to_string())));
+        Ok((usize::try_from(topic.replication_factor).ok().filter(|it| *it > 0), configs.collect()))
+    }
+
+    async fn request_topics(
         &self,
         topics: &[NewTopic],
         validate_only: bool,
-    ) -> Result<PerTopic<CreatedTopic>, ClientError> {
+    ) -> Result<CreateTopicsResponse, ClientError> {
         let numbers = self.topic_defaults(topics).await?;
         let request = CreateTopicsRequest {
             topics: topics.iter().map(|topic| creatable(topic, numbers)).collect(),
@@ -224,7 +242,15 @@ impl Admin {
         let refuses = |response: &CreateTopicsResponse| {
             is_not_controller(response.topics.iter().map(|topic| topic.error_code))
         };
-        let response = self.client.call_controller(&request, refuses).await?;
+        self.client.call_controller(&request, refuses).await
+    }
+
+    async fn create_some(
+        &self,
+        topics: &[NewTopic],
+        validate_only: bool,
+    ) -> Result<PerTopic<CreatedTopic>, ClientError> {
+        let response = self.request_topics(topics, validate_only).await?;
         let results = topics.iter().map(|topic| {
             let created = response.topics.iter().find(|t| *t.name == *topic.name);
             let result = missing(created, &topic.name).and_then(|t| {

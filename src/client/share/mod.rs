@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::heartbeats::{Assignment, Member};
-use self::session::Session;
+use self::session::{Closing, Session};
 use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
 use super::random::random_u32;
@@ -189,7 +189,7 @@ impl ShareConsumer {
     pub async fn commit(&mut self) -> Result<(), ClientError> {
         let mut outcome = Ok(());
         for broker in Vec::from_iter(self.sessions.keys().copied()) {
-            outcome = outcome.and(self.send_acknowledgements(broker, false).await);
+            outcome = outcome.and(self.send_acknowledgements(broker, None).await.map(drop));
         }
         outcome
     }
@@ -198,15 +198,29 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::commit`].
-    pub async fn close(mut self) -> Result<(), ClientError> {
-        let outcome = self.commit().await;
+    pub async fn close(self) -> Result<(), ClientError> {
+        self.leave(false).await.map(drop)
+    }
+
+    /// [`ShareConsumer::close`] for a member whose other records are not to blame. Returns whether
+    /// their delivery does not count towards the group's limit; Apache Kafka always counts it.
+    ///
+    /// # Errors
+    /// As [`ShareConsumer::commit`].
+    pub async fn give_back(self) -> Result<bool, ClientError> {
+        self.leave(true).await
+    }
+
+    async fn leave(mut self, are_unused: bool) -> Result<bool, ClientError> {
+        let (outcome, mut is_uncounted) = (self.commit().await, true);
         for broker in Vec::from_iter(self.sessions.keys().copied()) {
             // The end of the connection ends the session too.
-            drop(self.send_acknowledgements(broker, true).await);
+            let closed = self.send_acknowledgements(broker, Some(Closing { are_unused })).await;
+            is_uncounted &= closed.unwrap_or(false);
         }
         self.heartbeats.abort();
         self.member.leave().await;
-        outcome
+        outcome.map(|()| is_uncounted)
     }
 }
 

@@ -7,6 +7,7 @@ use super::super::error::{ClientError, ConsumeError};
 use super::records::acquired_records;
 use super::{Acknowledgement, ShareConsumer, ShareRecord};
 use klog_base::{ErrorCode, TopicId, TopicName, group_by_topic, millis};
+use klog_wire::UnknownTags;
 use klog_wire::share_acknowledge::{
     AcknowledgePartition, AcknowledgeTopic, AcknowledgementBatch, ShareAcknowledgeRequest,
 };
@@ -29,6 +30,13 @@ pub(super) struct Session {
     partitions: Partitions,
     /// The type for each offset.
     acknowledgements: BTreeMap<PartitionId, BTreeMap<i64, i8>>,
+}
+
+/// The last request of a session.
+#[derive(Clone, Copy)]
+pub(super) struct Closing {
+    /// The member has not judged the records that it still holds.
+    pub are_unused: bool,
 }
 
 impl Session {
@@ -136,16 +144,17 @@ impl ShareConsumer {
         Ok(response)
     }
 
-    /// With `closes`, this is the last request of the session.
+    /// Returns whether the broker has heeded [`Closing::are_unused`].
     pub(super) async fn send_acknowledgements(
         &mut self,
         broker: i32,
-        closes: bool,
-    ) -> Result<(), ClientError> {
+        closing: Option<Closing>,
+    ) -> Result<bool, ClientError> {
+        let closes = closing.is_some();
         let session = self.sessions.entry(broker).or_default();
         let noted = std::mem::take(&mut session.acknowledgements);
         if noted.is_empty() && (!closes || session.epoch == 0) {
-            return Ok(());
+            return Ok(true);
         }
         let epoch = std::mem::take(&mut session.epoch);
         let partitions = noted.iter().map(|((topic, partition_index), types)| {
@@ -173,14 +182,15 @@ impl ShareConsumer {
                 .flat_map(BTreeMap::values)
                 .any(|it| *it == Acknowledgement::Renew as i8),
             topics: group_by_topic(partitions).into_iter().map(topic).collect(),
-            ..Default::default()
+            unknown_tags: UnknownTags::klog_flag(closing.is_some_and(|it| it.are_unused)),
         };
         let connection = self.client.broker(broker, self.purpose).await?;
         let response = connection.call(&request, self.client.config().request_timeout).await?;
         self.member.check(response.error_code, response.error_message.as_deref())?;
         session.epoch = epoch.checked_add(1).unwrap_or(1);
         let mut results = response.responses.iter().flat_map(|topic| &topic.partitions);
-        results.try_for_each(|it| self.member.check(it.error_code, it.error_message.as_deref()))
+        results.try_for_each(|it| self.member.check(it.error_code, it.error_message.as_deref()))?;
+        Ok(response.unknown_tags.klog().is_some())
     }
 }
 

@@ -225,7 +225,12 @@ impl GroupCoordinator {
         let partition = self.partition(group)?;
         let group = partition.find(group);
         if let Some(found) = &group {
-            match &found.lock().group {
+            let (mut coordinated, image) = (found.lock(), self.storage.image());
+            // Clients see a topic return from the trash before its offsets have their name again.
+            if image.trash().any(|entry| entry.is_restored()) && !coordinated.deleted {
+                self.remove_deleted_topics_from(&mut coordinated, &image);
+            }
+            match &coordinated.group {
                 Group::Consumer(group) => group.check_fetch(member, member_epoch)?,
                 Group::Streams(group) => group.check_fetch(member, member_epoch)?,
                 Group::Classic(_) | Group::Share(_) => {}

@@ -71,6 +71,10 @@ impl SharePartition {
     ) -> Result<i64, String> {
         // The operator has turned dead letters off since.
         let Some(name) = &config.dead_letter_topic else { return Ok(letters.last) };
+        // The record is a dead letter already. Another one would be rejected too, without end.
+        if **name == *self.leadership.partition.id.topic {
+            return Ok(letters.last);
+        }
         let (topic, max_bytes) = self.dead_letter_topic(name).await?;
         let mut last = letters.last.min(letters.first + MAX_RECORDS - 1);
         let mut originals = Vec::new();
@@ -110,6 +114,9 @@ impl SharePartition {
         let config = storage.partitions.config_of(&own.cloned().unwrap_or_default());
         let enabled = own.and_then(|own| own.get(DEAD_LETTERS_ENABLED));
         match enabled.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+            true if config.compact => {
+                Err(format!("topic {name} is compacted, and would drop letters"))
+            }
             true => Ok((topic.clone(), config.max_message_bytes as usize)),
             false => Err(format!("topic {name} lacks the config {DEAD_LETTERS_ENABLED}=true")),
         }

@@ -1,7 +1,7 @@
 //! The share sessions of this broker, and the share partitions that they read.
 //!
-//! A group's partitions are in memory only while it has a session here. So a reset of its offsets,
-//! which needs a group without members, finds no outdated copy.
+//! A group's partitions are in memory only while it has a session here. A frozen member's session may
+//! outlive a reset or the group's deletion, so each partition compares itself with the stored state.
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
@@ -34,6 +34,7 @@ pub struct ShareStats {
     /// Records, by the number of their [`AckType`](klog_share::AckType).
     pub acknowledged: [AtomicU64; 5],
     pub expired_locks: AtomicU64,
+    pub given_up: AtomicU64,
     pub dead_letters: AtomicU64,
     pub writes: AtomicU64,
 }
@@ -191,6 +192,7 @@ impl ShareLeader {
         if let Some(old) = group.sessions.insert(member.into(), session) {
             old.is_open.store(false, Relaxed);
         }
+        group.partitions.values().for_each(SharePartition::compare_before_delivery);
         Ok(())
     }
 
@@ -217,14 +219,15 @@ impl ShareLeader {
         Ok(new)
     }
 
-    /// Ends a session, and releases the member's records.
-    pub fn close(&self, group_id: &str, member: &str) {
+    /// Ends a session, and releases the member's records. With `are_unused`, their delivery does not
+    /// count.
+    pub fn close(&self, group_id: &str, member: &str, are_unused: bool) {
         let groups = &mut *self.groups.lock();
         let Some(group) = groups.by_id.get_mut(group_id) else { return };
         let Some(session) = group.sessions.remove(member) else { return };
         session.is_open.store(false, Relaxed);
         groups.sessions -= 1;
-        group.partitions.values().for_each(|partition| partition.release(member));
+        group.partitions.values().for_each(|partition| partition.release(member, are_unused));
         if group.sessions.is_empty() {
             groups.by_id.remove(group_id);
         }
@@ -237,7 +240,7 @@ impl ShareLeader {
             let own = group.sessions.iter().filter(|(_, session)| session.peer == peer);
             ended.extend(own.map(|(member, _)| (id.clone(), member.clone())));
         }
-        ended.iter().for_each(|(group, member)| self.close(group, member));
+        ended.iter().for_each(|(group, member)| self.close(group, member, false));
     }
 
     /// Releases records whose locks have run out, and forgets partitions with another leader.
@@ -245,6 +248,9 @@ impl ShareLeader {
         for group in self.groups.lock().by_id.values_mut() {
             group.partitions.retain(|_, partition| partition.check().is_ok());
         }
-        self.all_partitions().iter().for_each(|partition| drop(partition.lock(steady_ms())));
+        for partition in self.all_partitions() {
+            drop(partition.lock(steady_ms()));
+            partition.compare_if_idle();
+        }
     }
 }

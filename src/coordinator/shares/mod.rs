@@ -5,6 +5,7 @@
 
 mod dead_letters;
 mod leader;
+mod outdated;
 mod partition;
 mod read;
 mod state_client;

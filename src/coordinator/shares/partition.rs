@@ -34,14 +34,18 @@ pub(super) struct State {
     /// `None` while the state is being loaded.
     pub delivery: Option<Delivery>,
     pub config: Arc<ShareGroupConfig>,
-    state_epoch: i32,
+    pub state_epoch: i32,
     /// The number of writes that have begun.
     writes: u64,
     /// When the current write began.
     writing_since: Option<i64>,
     pub is_archiving: bool,
+    /// The start offset that the share coordinator has confirmed, and when.
+    pub confirmed: (i64, i64),
+    /// Comparisons with the stored state that must end before the next delivery.
+    pub comparisons: u32,
     record_bytes: usize,
-    parked: ParkedFetches,
+    pub parked: ParkedFetches,
 }
 
 impl State {
@@ -92,6 +96,8 @@ impl SharePartition {
             writes: 0,
             writing_since: None,
             is_archiving: false,
+            confirmed: (-1, steady_ms()),
+            comparisons: 0,
             record_bytes: RECORD_BYTES,
             parked: ParkedFetches::default(),
         });
@@ -106,6 +112,7 @@ impl SharePartition {
 
     async fn load(self: &Arc<Self>) -> Result<(), ErrorCode> {
         let (states, epoch) = (&self.context.states, self.leadership.epoch.get());
+        self.forget_lost_records().await?;
         let mut stored = states.read(&self.key, epoch).await?;
         let (config, is_new) = (self.state.lock().config.clone(), stored.start < 0);
         if is_new {
@@ -118,6 +125,7 @@ impl SharePartition {
         }
         let mut state = self.state.lock();
         (state.delivery, state.state_epoch) = (Some(delivery), stored.state_epoch);
+        state.confirmed = (stored.start, steady_ms());
         self.changed(&mut state);
         state.parked.wake();
         Ok(())
@@ -187,7 +195,13 @@ impl SharePartition {
 
     /// Starts the work that a change of the delivery needs.
     pub(super) fn changed(self: &Arc<Self>, state: &mut State) {
-        let Some(delivery) = &state.delivery else { return };
+        let Some(delivery) = &mut state.delivery else { return };
+        for (first, last) in delivery.take_given_up() {
+            self.context.stats.given_up.fetch_add((last + 1 - first) as u64, Relaxed);
+            tracing::warn!(group = &*self.key.group, partition = %self.leadership.partition.id,
+                offsets = %format_args!("{first}..{}", last + 1), dead_letters = delivery.rules.has_dead_letters,
+                "gave up records that have reached share.delivery.count.limit");
+        }
         let tasks = &self.context.states.storage.tasks;
         if delivery.dead_letters().is_some() && !std::mem::replace(&mut state.is_archiving, true) {
             tasks.spawn(self.clone().archive_all());
@@ -226,6 +240,7 @@ impl SharePartition {
                 }
             }
             self.context.stats.writes.fetch_add(1, Relaxed);
+            self.state.lock().confirmed = (update.start, steady_ms());
             self.written.send_modify(|written| *written = written.map(|_| number));
         }
     }
@@ -269,9 +284,10 @@ impl SharePartition {
         Ok(self.stored(&state))
     }
 
-    pub(super) fn release(self: &Arc<Self>, member: &str) {
+    pub(super) fn release(self: &Arc<Self>, member: &str, are_unused: bool) {
         let mut state = self.state.lock();
-        state.delivery.iter_mut().for_each(|delivery| delivery.release(member));
+        let release = if are_unused { Delivery::take_back } else { Delivery::release };
+        state.delivery.iter_mut().for_each(|delivery| release(delivery, member));
         self.changed(&mut state);
     }
 
@@ -349,7 +365,8 @@ impl SharePartition {
             self.changed(state);
         }
         let next = state.delivery.as_ref()?.next_offset(steady_ms());
-        next.map(Offset::new).filter(|next| *next < bound && !state.is_write_overdue())
+        let is_current = state.comparisons == 0 && !state.is_write_overdue();
+        next.map(Offset::new).filter(|next| *next < bound && is_current)
     }
 
     /// `None` if reading may have to wait for the disk.

@@ -1,6 +1,6 @@
 //! The share coordinator: keeps the state of share partitions in `__share_group_state`.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -15,6 +15,8 @@ use klog_share::{ShareKey, ShareState, StateRecord, StateRecordError, StateUpdat
 
 /// After this many updates the next one is a snapshot, as in Kafka.
 const UPDATES_PER_SNAPSHOT: u32 = 500;
+/// The most deleted states that a partition remembers.
+const MAX_DELETED: usize = 100_000;
 /// A group's id has to fit into a record's key.
 const MAX_GROUP_BYTES: usize = 32_000;
 
@@ -40,6 +42,9 @@ pub(super) struct States {
     pub by_key: HashMap<ShareKey, Stored>,
     /// At the last upkeep: the offset of the oldest snapshot, and the end of the log.
     pub needed: Option<(i64, i64)>,
+    /// Keys that no leader has read since their deletion. A new group begins with the epochs of the
+    /// deleted one, so they do not fence a leader that still has the old state.
+    deleted: HashSet<ShareKey>,
 }
 
 impl States {
@@ -52,13 +57,20 @@ impl States {
             }
             // An update whose snapshot was deleted from the log is followed by a newer snapshot.
             StateRecord::Update { leader_epoch, update, .. } => {
+                self.deleted.remove(&key);
                 if let Some(stored) = self.by_key.get_mut(&key) {
                     stored.state.apply(&update);
                     stored.state.leader_epoch = stored.state.leader_epoch.max(leader_epoch);
                     stored.updates += 1;
                 }
             }
-            StateRecord::Tombstone => drop(self.by_key.remove(&key)),
+            StateRecord::Tombstone => {
+                self.by_key.remove(&key);
+                if self.deleted.len() >= MAX_DELETED {
+                    self.deleted.clear();
+                }
+                self.deleted.insert(key);
+            }
         }
     }
 
@@ -121,7 +133,10 @@ impl ShareCoordinator {
     fn change<T>(
         &self,
         key: &ShareKey,
-        decide: impl FnOnce(Option<&Stored>) -> Result<Option<StateRecord>, ErrorCode>,
+        decide: impl FnOnce(
+            Option<&Stored>,
+            &mut HashSet<ShareKey>,
+        ) -> Result<Option<StateRecord>, ErrorCode>,
         answer: impl FnOnce(Option<&ShareState>) -> Result<T, ErrorCode>,
     ) -> Result<(T, Durable), ErrorCode> {
         if key.partition < 0 || key.group.is_empty() || key.group.len() > MAX_GROUP_BYTES {
@@ -129,9 +144,9 @@ impl ShareCoordinator {
         }
         self.partitions.partitioner().ok_or(ErrorCode::NotCoordinator)?;
         let partition = self.partitions.find(&key.to_string())?;
-        let mut states = partition.states.lock();
-        let durable = match decide(states.by_key.get(key))? {
-            Some(record) => self.append(&partition.leadership, &mut states, key, record)?,
+        let states = &mut *partition.states.lock();
+        let durable = match decide(states.by_key.get(key), &mut states.deleted)? {
+            Some(record) => self.append(&partition.leadership, states, key, record)?,
             None => partition.leadership.until_committed(),
         };
         Ok((answer(states.by_key.get(key).map(|it| &it.state))?, durable))
@@ -173,13 +188,14 @@ impl ShareCoordinator {
         start: i64,
     ) -> Result<((), Durable), ErrorCode> {
         let image = self.storage.image();
-        let count = image.topic_by_id(key.topic_id).map_or(0, |topic| topic.partitions.len());
+        let topic = image.topic_by_id(key.topic_id);
+        let record = topic.and_then(|topic| topic.partitions.get(key.partition as usize));
         let now = self.storage.now().0;
-        let decide = |old: Option<&Stored>| {
-            if key.partition as usize >= count {
-                return Err(ErrorCode::UnknownTopicOrPartition);
-            }
-            let state = ShareState::new(epoch, start);
+        let decide = |old: Option<&Stored>, _: &mut HashSet<ShareKey>| {
+            let record = record.ok_or(ErrorCode::UnknownTopicOrPartition)?;
+            // A start offset refers to the log of the present leader.
+            let leader_epoch = if start < 0 { 0 } else { record.leader_epoch };
+            let state = ShareState { leader_epoch, ..ShareState::new(epoch, start) };
             let Some(old) = old else {
                 return Ok(Some(StateRecord::Snapshot {
                     epoch: 0,
@@ -191,7 +207,8 @@ impl ShareCoordinator {
             old.state.check(-1, epoch)?;
             // A repeated request must not make the group skip the records that have arrived since.
             let is_repeated = old.state.state_epoch == epoch && start == -1;
-            let state = ShareState { leader_epoch: old.state.leader_epoch, ..state };
+            let state =
+                ShareState { leader_epoch: leader_epoch.max(old.state.leader_epoch), ..state };
             Ok((!is_repeated).then(|| old.next_snapshot(state, now)))
         };
         self.change(key, decide, |_| Ok(()))
@@ -206,9 +223,10 @@ impl ShareCoordinator {
         key: &ShareKey,
         leader_epoch: i32,
     ) -> Result<(ShareState, Durable), ErrorCode> {
-        let decide = |old: Option<&Stored>| {
+        let decide = |old: Option<&Stored>, deleted: &mut HashSet<ShareKey>| {
             let old = old.ok_or(ErrorCode::InvalidRequest)?;
             old.state.check(leader_epoch, -1)?;
+            deleted.remove(key);
             let state = || ShareState { leader_epoch, ..old.state.clone() };
             let is_new = leader_epoch > old.state.leader_epoch;
             Ok(is_new.then(|| old.next_snapshot(state(), self.storage.now().0)))
@@ -224,9 +242,12 @@ impl ShareCoordinator {
         (leader_epoch, state_epoch): (i32, i32),
         update: &StateUpdate,
     ) -> Result<((), Durable), ErrorCode> {
-        let decide = |old: Option<&Stored>| {
+        let decide = |old: Option<&Stored>, deleted: &mut HashSet<ShareKey>| {
             let old = old.ok_or(ErrorCode::InvalidRequest)?;
             old.state.check(leader_epoch, state_epoch)?;
+            if deleted.contains(key) {
+                return Err(ErrorCode::FencedStateEpoch);
+            }
             let leader_epoch = leader_epoch.max(old.state.leader_epoch);
             if old.updates < UPDATES_PER_SNAPSHOT {
                 // Kafka replays the start offset as it is.
@@ -245,7 +266,19 @@ impl ShareCoordinator {
     /// # Errors
     /// Only those of all methods.
     pub fn delete(&self, key: &ShareKey) -> Result<((), Durable), ErrorCode> {
-        self.change(key, |old| Ok(old.map(|_| StateRecord::Tombstone)), |_| Ok(()))
+        self.change(key, |old, _| Ok(old.map(|_| StateRecord::Tombstone)), |_| Ok(()))
+    }
+
+    /// The start offset of each share partition that has one here, and its finished records from there on.
+    pub fn positions(&self) -> Vec<(ShareKey, i64, i32)> {
+        let mut positions = Vec::new();
+        for partition in self.partitions.all() {
+            let states = partition.states.lock();
+            let begun = states.by_key.iter().filter(|(_, it)| it.state.start >= 0);
+            positions
+                .extend(begun.map(|(key, it)| (key.clone(), it.state.start, it.state.complete)));
+        }
+        positions
     }
 
     /// The state without its ranges. A missing one has the start offset −1.
@@ -254,6 +287,6 @@ impl ShareCoordinator {
     /// Only those of all methods.
     pub fn summary(&self, key: &ShareKey) -> Result<(ShareState, Durable), ErrorCode> {
         let summary = |it: &ShareState| ShareState { ranges: Vec::new(), ..*it };
-        self.change(key, |_| Ok(None), |state| Ok(state.map_or(ShareState::new(0, -1), summary)))
+        self.change(key, |_, _| Ok(None), |state| Ok(state.map_or(ShareState::new(0, -1), summary)))
     }
 }

@@ -8,6 +8,7 @@ use bytestring::ByteString;
 use tokio::task::JoinHandle;
 
 use super::markers::Marker;
+use super::trashed::hidden_topic;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::leadership::{Durable, until_durable};
 use klog_base::{ErrorCode, Protection, TopicPartition};
@@ -42,13 +43,21 @@ impl TransactionCoordinator {
         partition: &Arc<TxnPartition>,
         id: &ByteString,
     ) -> Option<JoinHandle<bool>> {
+        let is_returned = match hidden_topic(id) {
+            Some(topic) if self.storage.image().trashed(topic).is_some() => return None,
+            topic => topic.map(|topic| self.storage.image().topic_by_id(topic).is_some()),
+        };
         let (ending, outcome_durable) = begin_to_finish(partition, id)?;
         let (coordinator, partition, id) = (self.clone(), partition.clone(), id.clone());
         Some(tokio::spawn(async move {
             let written = match until_durable(outcome_durable).await {
+                // The topic is gone for good.
+                Ok(()) if is_returned == Some(false) => Ok(()),
                 Ok(()) => coordinator.write_all_markers(&partition, &id, &ending).await,
                 Err(code) => Err(code),
             };
+            let written =
+                written.and_then(|()| coordinator.keep_for_trash(&partition, &id, &ending));
             let all_written = written.is_ok() || Protection::Markers.is_off();
             let completed = coordinator.complete(&partition, &id, &ending, all_written);
             if let Err(code) = written.and(completed) {
@@ -173,11 +182,18 @@ impl TransactionCoordinator {
                 Ok(durable) => waits.extend(durable),
                 // The topic was deleted. In a cluster, the replica may have moved to another broker
                 // instead; the metadata tells at the next attempt.
-                Err(ErrorCode::UnknownTopicOrPartition) if self.peers.is_none() => {}
+                Err(ErrorCode::UnknownTopicOrPartition)
+                    if self.peers.is_none() && !self.has_partition(at) => {}
                 Err(code) => done = done.and(judge(id, at, code)),
             }
         }
         done.map(|()| waits)
+    }
+
+    /// A topic that returns from the trash is in the metadata before its logs are open.
+    fn has_partition(&self, at: &TopicPartition) -> bool {
+        let image = self.storage.image();
+        image.topic(&at.topic).is_some_and(|it| (at.partition.get() as usize) < it.partitions.len())
     }
 
     /// Retries every transaction that misses markers.

@@ -58,7 +58,9 @@ impl LoadedPartition {
             let decoded = decode(key, record.value)
                 .map_err(|source| LoadError::Record { offset: record.offset, source })?;
             let Some((id, state)) = decoded else { continue };
-            state.iter().for_each(|state| self.note_outcome(state));
+            if super::trashed::hidden_topic(&id).is_none() {
+                state.iter().for_each(|state| self.note_outcome(state));
+            }
             if self.partitioner.partition_for(&id) != self.leadership.index() {
                 continue;
             }

@@ -21,6 +21,7 @@ mod orphaned;
 mod partition;
 mod remote_markers;
 mod store;
+mod trashed;
 
 use std::sync::Arc;
 
@@ -147,6 +148,9 @@ impl TransactionCoordinator {
         transaction: &InTransaction,
         partitions: &[TopicPartition],
     ) -> Result<Durable, ErrorCode> {
+        if self.owes_marker(&transaction.id, transaction.producer.id) {
+            return Err(ErrorCode::ConcurrentTransactions);
+        }
         let InTransaction { id, producer, version } = transaction;
         let partition = self.partition(id)?;
         let found = partition.find(id).ok_or(ErrorCode::InvalidProducerIdMapping)?;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use super::loaded_partition::Outcome;
 use super::markers::Marker;
 use super::partition::ids_of;
+use super::trashed::hidden_topic;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::loader::is_single_node;
 use crate::topic::{LoadError, read_between};
@@ -138,7 +139,7 @@ fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition
             *epoch = producer.epoch.max(*epoch);
         }
     }
-    for (partition, id, found) in ids_of(loaded) {
+    for (partition, id, found) in ids_of(loaded).filter(|(_, id, _)| hidden_topic(id).is_none()) {
         let mut coordinated = found.lock();
         let Some(state) = &coordinated.state else { continue };
         let newest = newest.get(&state.producer_id).copied().unwrap_or(0);
@@ -167,13 +168,17 @@ fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition
 fn known_producers(loaded: &[Arc<TxnPartition>]) -> HashMap<i64, KnownProducer> {
     let all = loaded.iter().flat_map(|partition| partition.all());
     let states = all.filter_map(|(_, found)| found.lock().state.clone());
-    states
-        .map(|state| {
-            let is_open = state.state == TxnState::Ongoing || state.state.is_ending();
-            let partitions = if is_open { state.partitions } else { BTreeSet::new() };
-            (state.producer_id, KnownProducer { epoch: state.epoch, partitions })
-        })
-        .collect()
+    let mut producers = HashMap::new();
+    // A producer has further ids while topics in the trash wait for its markers.
+    for state in states {
+        let new = KnownProducer { epoch: state.epoch, partitions: BTreeSet::new() };
+        let producer: &mut KnownProducer = producers.entry(state.producer_id).or_insert(new);
+        producer.epoch = producer.epoch.max(state.epoch);
+        if state.state == TxnState::Ongoing || state.state.is_ending() {
+            producer.partitions.extend(state.partitions);
+        }
+    }
+    producers
 }
 
 fn open_transactions(partition: &Partition) -> Vec<OpenTransaction> {

@@ -131,7 +131,8 @@ fn set_broker_key(name: &str, value: &str) -> Answer {
         Err(problems) => Answer::Refused(problems[0].to_string()),
         Ok(loaded) => {
             assert_eq!(loaded.unknown, [""; 0], "klog does not know a key of Kafka's");
-            match loaded.without_effect.is_empty() {
+            // Limits for the configs of groups are kept as text, and not compared with other keys.
+            match loaded.without_effect.is_empty() && loaded.config.unused.is_empty() {
                 true => Answer::Effect,
                 false => Answer::NoEffect,
             }

@@ -138,7 +138,9 @@ pub fn topic_entries(
         let values = own(key.name).into_iter().chain(rest).collect();
         let mut entry = ConfigEntry::of(key.name, key, values);
         // As in Kafka, configs that only topics have list no default among their synonyms.
-        if broker_key.is_none() {
+        // Nor do those whose default Kafka has in hours.
+        let in_hours = ["log.retention.ms", "log.roll.ms", "log.roll.jitter.ms"];
+        if broker_key.is_none_or(|key| in_hours.contains(&key)) {
             entry.synonyms.retain(|(_, _, source)| *source != ConfigSource::Default);
         }
         entry
@@ -395,7 +397,7 @@ mod tests {
             (entry("retention.ms").value.as_deref(), entry("retention.ms").source),
             (Some("5"), ConfigSource::Topic)
         );
-        assert_eq!(entry("retention.ms").synonyms.len(), 2);
+        assert_eq!(entry("retention.ms").synonyms.len(), 1);
         assert_eq!(entry("segment.ms").source, ConfigSource::Default);
     }
 

@@ -78,8 +78,9 @@ impl MemberCall {
         }
     }
 
-    pub fn close(&self) {
-        self.node.shares.close(&self.session.group, &self.session.member);
+    /// With `are_unused`, the delivery of the records that the member still holds does not count.
+    pub fn close(&self, are_unused: bool) {
+        self.node.shares.close(&self.session.group, &self.session.member, are_unused);
     }
 
     /// The leader and its epoch, for a member that has asked another broker; else zeros.
