@@ -42,14 +42,14 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('cluster', 'cluster', [CompletionResultType]::ParameterValue, 'Show the state of the cluster; change its nodes and settings')
             [CompletionResult]::new('users', 'users', [CompletionResultType]::ParameterValue, 'List, create and delete the users that log in with SCRAM')
             [CompletionResult]::new('tokens', 'tokens', [CompletionResultType]::ParameterValue, 'List, create, renew and expire delegation tokens')
-            [CompletionResult]::new('quotas', 'quotas', [CompletionResultType]::ParameterValue, 'List, set and remove quotas, which limit how fast clients use the brokers')
-            [CompletionResult]::new('doctor', 'doctor', [CompletionResultType]::ParameterValue, 'Examine a cluster, or the connection to it, and explain what is wrong')
-            [CompletionResult]::new('top', 'top', [CompletionResultType]::ParameterValue, 'Watch topics, groups and nodes live: rates, lag, leaders and replicas')
-            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Print topics, ACLs, quotas and the cluster''s configs as a file for `klog apply`')
+            [CompletionResult]::new('quotas', 'quotas', [CompletionResultType]::ParameterValue, 'List, set and remove the quotas that limit the rates of clients')
+            [CompletionResult]::new('doctor', 'doctor', [CompletionResultType]::ParameterValue, 'Examine a cluster or a connection, and explain what is wrong')
+            [CompletionResult]::new('top', 'top', [CompletionResultType]::ParameterValue, 'Watch topics, groups and nodes live: rates, lag and replicas')
+            [CompletionResult]::new('export', 'export', [CompletionResultType]::ParameterValue, 'Print topics, ACLs, quotas and configs as a file for `apply`')
             [CompletionResult]::new('apply', 'apply', [CompletionResultType]::ParameterValue, 'Make topics, ACLs, quotas and the cluster''s configs match files')
-            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Copy topics and groups between clusters, or to and from a folder')
+            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Copy topics and groups between clusters and folders')
             [CompletionResult]::new('init', 'init', [CompletionResultType]::ParameterValue, 'Write the files of a secured cluster')
-            [CompletionResult]::new('profiles', 'profiles', [CompletionResultType]::ParameterValue, 'List, show and check the profiles that --profile names')
+            [CompletionResult]::new('profiles', 'profiles', [CompletionResultType]::ParameterValue, 'List, create, show and check the profiles that --profile names')
             [CompletionResult]::new('dump-segment', 'dump-segment', [CompletionResultType]::ParameterValue, 'Show, verify and repair log files; needs no broker')
             [CompletionResult]::new('perf-test', 'perf-test', [CompletionResultType]::ParameterValue, 'Measure throughput and latency of klog or any Kafka cluster')
             [CompletionResult]::new('simulate', 'simulate', [CompletionResultType]::ParameterValue, 'Run klog in a simulated cluster with faults, and check its invariants')
@@ -144,6 +144,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('-g', '-g', [CompletionResultType]::ParameterName, 'Join this consumer group and continue at its committed offsets')
             [CompletionResult]::new('--group', '--group', [CompletionResultType]::ParameterName, 'Join this consumer group and continue at its committed offsets')
             [CompletionResult]::new('--exec', '--exec', [CompletionResultType]::ParameterName, 'Run a shell command for each record, with the value on stdin')
+            [CompletionResult]::new('--exec-timeout', '--exec-timeout', [CompletionResultType]::ParameterName, 'End a command that runs longer, and release its record')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Run up to N commands at the same time [default: 1]')
             [CompletionResult]::new('--commit', '--commit', [CompletionResultType]::ParameterName, 'When to commit offsets [default: auto]')
             [CompletionResult]::new('--assignor', '--assignor', [CompletionResultType]::ParameterName, 'How the group assigns partitions [default: cooperative-sticky]')
             [CompletionResult]::new('--static-id', '--static-id', [CompletionResultType]::ParameterName, 'Join as the static member ID, which keeps its partitions during a restart')
@@ -333,6 +335,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--partitions', '--partitions', [CompletionResultType]::ParameterName, 'Add partitions up to this number; they cannot be removed')
             [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Give each partition this number of replicas, and wait until they are in sync')
             [CompletionResult]::new('--replication-factor', '--replication-factor', [CompletionResultType]::ParameterName, 'Give each partition this number of replicas, and wait until they are in sync')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle the copies of new replicas to this rate, in bytes per second')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -342,8 +345,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--profile', '--profile', [CompletionResultType]::ParameterName, 'Read client properties from a file in your config folder')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, and for finding a broker [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
-            [CompletionResult]::new('-y', '-y', [CompletionResultType]::ParameterName, 'Turn tiered storage off even if `topics recall` has not copied all records')
-            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Turn tiered storage off even if `topics recall` has not copied all records')
+            [CompletionResult]::new('-y', '-y', [CompletionResultType]::ParameterName, 'Do not ask before a change that deletes records, or that concerns a pattern')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask before a change that deletes records, or that concerns a pattern')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the planned changes, but change nothing')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
@@ -561,6 +564,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, and for finding a broker [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('--all-topics', '--all-topics', [CompletionResultType]::ParameterName, 'All partitions with a committed offset')
+            [CompletionResult]::new('--share', '--share', [CompletionResultType]::ParameterName, 'Create a share group, if the group does not exist')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the planned changes, but change nothing')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
@@ -668,6 +672,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--profile', '--profile', [CompletionResultType]::ParameterName, 'Read client properties from a file in your config folder')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, and for finding a broker [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
+            [CompletionResult]::new('--share', '--share', [CompletionResultType]::ParameterName, 'Create a share group; the default if the lines come from one')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the planned changes, but change nothing')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
@@ -1070,7 +1075,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
         }
         'klog;cluster;configs' {
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Only this node [default: the configs for all nodes]')
-            [CompletionResult]::new('--set', '--set', [CompletionResultType]::ParameterName, 'Set a config; may be given more than once')
+            [CompletionResult]::new('-c', '-c', [CompletionResultType]::ParameterName, 'Set a config; may be given more than once')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Set a config; may be given more than once')
             [CompletionResult]::new('--unset', '--unset', [CompletionResultType]::ParameterName, 'Remove a config that was set at run time; may be given more than once')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -1642,7 +1648,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;export' {
-            [CompletionResult]::new('--topics', '--topics', [CompletionResultType]::ParameterName, 'Only topics whose whole name matches this regular expression')
+            [CompletionResult]::new('--topics', '--topics', [CompletionResultType]::ParameterName, 'Only topics whose whole name matches this regular expression, and their ACLs')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'Leave out topics whose whole name matches this regular expression')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -1652,6 +1659,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--profile', '--profile', [CompletionResultType]::ParameterName, 'Read client properties from a file in your config folder')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, and for finding a broker [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
+            [CompletionResult]::new('--pin', '--pin', [CompletionResultType]::ParameterName, 'Write the cluster''s id into the file, so that no other cluster accepts it')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')
@@ -1662,6 +1670,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;apply' {
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'Neither change nor delete topics whose whole name matches this regular expression')
+            [CompletionResult]::new('--throttle', '--throttle', [CompletionResultType]::ParameterName, 'Throttle the copies of new replicas to this rate, in bytes per second')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
             [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first [default: 127.0.0.1:9092]')
@@ -1685,8 +1695,15 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             break
         }
         'klog;mirror' {
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'Leave out topics that match this regular expression; may be given more than once')
+            [CompletionResult]::new('--rename', '--rename', [CompletionResultType]::ParameterName, 'Give a topic another name on the target, also within one cluster')
+            [CompletionResult]::new('--since', '--since', [CompletionResultType]::ParameterName, 'Begin a new copy at the first record of this time')
+            [CompletionResult]::new('--until', '--until', [CompletionResultType]::ParameterName, 'End before the first record of this time')
+            [CompletionResult]::new('--rate', '--rate', [CompletionResultType]::ParameterName, 'Copy at most so many bytes per second, on average: 10MB, 64MiB')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'The profile, servers or folder to read')
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'The profile, servers or folder to write')
+            [CompletionResult]::new('--from-config', '--from-config', [CompletionResultType]::ParameterName, 'Read the source''s client properties from a Java properties file')
+            [CompletionResult]::new('--to-config', '--to-config', [CompletionResultType]::ParameterName, 'The same for the target')
             [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'Name of this mirror on the target cluster [default: the source''s cluster id]')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, and for retries without progress [default: 30s]')
@@ -1695,7 +1712,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('-f', '-f', [CompletionResultType]::ParameterName, 'Keep copying new records, partitions, topics and offsets')
             [CompletionResult]::new('--follow', '--follow', [CompletionResultType]::ParameterName, 'Keep copying new records, partitions, topics and offsets')
             [CompletionResult]::new('--verify', '--verify', [CompletionResultType]::ParameterName, 'Copy nothing, but compare both sides record by record')
-            [CompletionResult]::new('--accept-loss', '--accept-loss', [CompletionResultType]::ParameterName, 'Continue although the source has deleted records that are not copied')
+            [CompletionResult]::new('--accept-loss', '--accept-loss', [CompletionResultType]::ParameterName, 'Continue although records are deleted, damaged, or too old for the target')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the planned changes, but change nothing')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
@@ -1708,8 +1725,9 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
         }
         'klog;init' {
             [CompletionResult]::new('--peers', '--peers', [CompletionResultType]::ParameterName, 'The nodes, by the names that clients and other nodes use')
-            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'A new or empty folder for the files')
+            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'A new or empty folder for the files; with --add or --renew, the cluster''s folder')
             [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'Name of the administrator''s profile [default: the name of the folder]')
+            [CompletionResult]::new('--add', '--add', [CompletionResultType]::ParameterName, 'Add a node to the cluster in the folder')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the list of files')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('--renew', '--renew', [CompletionResultType]::ParameterName, 'Only replace the certificates of the nodes, with the CA in the folder')
@@ -1734,11 +1752,29 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the profiles, without connecting')
+            [CompletionResult]::new('create', 'create', [CompletionResultType]::ParameterValue, 'Save servers and client properties as a profile')
             [CompletionResult]::new('show', 'show', [CompletionResultType]::ParameterValue, 'Show the properties of a profile, without its secrets')
             [CompletionResult]::new('check', 'check', [CompletionResultType]::ParameterValue, 'Connect and log in with profiles')
             break
         }
         'klog;profiles;list' {
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')
+            [CompletionResult]::new('--wide', '--wide', [CompletionResultType]::ParameterName, 'Show all columns of tables that do not fit')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'klog;profiles;create' {
+            [CompletionResult]::new('-b', '-b', [CompletionResultType]::ParameterName, 'Brokers to connect to first')
+            [CompletionResult]::new('--bootstrap-server', '--bootstrap-server', [CompletionResultType]::ParameterName, 'Brokers to connect to first')
+            [CompletionResult]::new('-X', '-X ', [CompletionResultType]::ParameterName, 'Set a client property; may be given more than once')
+            [CompletionResult]::new('--property', '--property', [CompletionResultType]::ParameterName, 'Set a client property; may be given more than once')
+            [CompletionResult]::new('--command-config', '--command-config', [CompletionResultType]::ParameterName, 'Begin with the properties of this file')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')

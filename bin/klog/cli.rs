@@ -89,6 +89,11 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     {
         set_color(Color::Never);
     }
+    if let [_] | [_, _] = &args[..]
+        && args.get(1).is_none_or(|word| word == "--help" || word == "-h")
+    {
+        return crate::help::print_overview(&Cli::command(), args.len() == 1);
+    }
     let cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
         Err(error) => return refuse(&error, &args),

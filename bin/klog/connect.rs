@@ -436,18 +436,18 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::InvalidReplicationFactor => Some(
             "a topic has at most one replica on each running broker; without a number of its own, it gets the brokers' default.replication.factor",
         ),
-        ErrorCode::InvalidConfig => {
-            Some("`klog topics configs TOPIC --all` lists all configs, for any topic")
-        }
+        ErrorCode::InvalidConfig => Some(
+            "`klog topics configs TOPIC --all` and `klog groups configs GROUP --all` list all configs",
+        ),
         ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend => {
             Some("`klog topics describe --under-replicated` shows the missing replicas")
         }
         ErrorCode::KafkaStorageError => Some(
             "a disk is full or has failed, or a file is damaged; the broker's log names the cause",
         ),
-        ErrorCode::InconsistentGroupProtocol => {
-            Some("all members of a group need a common assignor: --assignor")
-        }
+        ErrorCode::InconsistentGroupProtocol => Some(
+            "a share group needs --share; the members of other groups need a common --assignor",
+        ),
         ErrorCode::FencedInstanceId => {
             Some("another member of the group uses the same --static-id")
         }

@@ -21,6 +21,7 @@ mod other_tools;
 mod output;
 mod producer_args;
 mod profile;
+mod queue;
 mod reach;
 mod schemas;
 mod security;

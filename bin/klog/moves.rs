@@ -103,7 +103,7 @@ pub async fn release_leftovers(admin: &Admin, topic: Option<&TopicName>) -> anyh
 pub async fn resize(
     admin: &Admin,
     topic: &TopicName,
-    replicas: usize,
+    (replicas, throttle): (usize, Option<u64>),
     dry_run: bool,
     format: ListFormat,
 ) -> anyhow::Result<()> {
@@ -117,8 +117,7 @@ pub async fn resize(
     }
     let again = format!("klog topics alter {topic} -r {replicas}");
     let undo = format!("klog cluster move {topic} --cancel");
-    let command =
-        MoveCommand { dry_run, format, throttle: None, shows_progress: false, again, undo };
+    let command = MoveCommand { dry_run, format, throttle, shows_progress: false, again, undo };
     command.carry_out(admin, &plan).await
 }
 

@@ -3,12 +3,13 @@
 
 use clap::builder::NonEmptyStringValueParser;
 use klog_client::{ConfigChange, ConfigOp, ConfigOwner, ConfigSource};
+use klog_survey::queues::QueueConfigs;
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::output::{Outcome, Row, Rows, or_dash};
-use crate::values;
+use crate::{queue, values};
 
 /// Show or change the configs of groups
 ///
@@ -43,7 +44,7 @@ pub struct TelemetryArgs {
 #[derive(clap::Args, Debug)]
 struct Options {
     /// Set a config
-    #[arg(short = 'c', long = "config", value_name = "KEY=VALUE", value_parser = values::key_value, requires = "name")]
+    #[arg(short = 'c', long = "config", value_name = "KEY=VALUE", value_parser = values::config, requires = "name")]
     set: Vec<(String, String)>,
     /// Return a config to its default
     #[arg(long, value_name = "KEY", requires = "name")]
@@ -93,6 +94,12 @@ async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyho
     let changes = Vec::from_iter(set.chain(unset));
     if let Some(name) = name.as_ref().filter(|_| !changes.is_empty()) {
         admin.alter_configs_of((kind, name), &changes, dry_run).await.map_err(explain)?;
+        if matches!(kind, ConfigOwner::Group)
+            && changes.iter().any(|it| it.name.starts_with("errors.deadletterqueue."))
+            && let Ok(configs) = QueueConfigs::read(&admin, name).await
+        {
+            queue::check_dead_letters(&admin, name, &configs).await;
+        }
         let mut outcome = Outcome::new(dry_run, common.format);
         for ConfigChange { name: key, value, .. } in changes {
             let text = match &value {

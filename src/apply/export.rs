@@ -9,11 +9,22 @@ use klog_quota::{EntityType, QuotaEntity};
 use regex::Regex;
 use serde_json::{Value, json};
 
+use crate::manifest::topic_of;
 use crate::state::{MissingRight, Section, State, Values};
 use crate::tree::{Tree, leaf};
 use crate::{DEFAULT, UNMANAGED};
 
-/// The topics to export.
+/// The part of a cluster to export.
+#[derive(Debug, Default)]
+pub struct Selection {
+    /// Only these topics with their ACLs.
+    pub only: Option<TopicScope>,
+    pub except: Vec<TopicScope>,
+    /// Whether the file is only for this cluster.
+    pub pins: bool,
+}
+
+/// A pattern for the names of topics.
 #[derive(Clone, Debug)]
 pub struct TopicScope {
     /// The pattern as typed. The file remembers it.
@@ -49,18 +60,31 @@ pub struct Export {
 impl Export {
     /// # Errors
     /// If the cluster does not answer, or refuses for another reason than a missing right.
-    pub async fn read(admin: &Admin, topics: Option<&TopicScope>) -> Result<Export, ClientError> {
-        let is_wanted = |name: &str| topics.is_none_or(|scope| scope.regex.is_match(name));
+    pub async fn read(admin: &Admin, selection: &Selection) -> Result<Export, ClientError> {
+        let Selection { only, except, pins } = selection;
+        let is_wanted = |name: &str| {
+            only.iter().all(|it| it.regex.is_match(name))
+                && !except.iter().any(|it| it.regex.is_match(name))
+        };
         let mut state = State::read(admin, &is_wanted).await?;
-        state.topics.retain(|name, _| is_wanted(name));
-        let mut scope = topics.map(|scope| scope.text.clone());
+        state.topics.retain(|name, _| is_wanted(name) && !name.holds_state());
+        if let Ok(Some(acls)) = &mut state.acls {
+            acls.retain(|acl| topic_of(acl).map_or(only.is_none(), is_wanted));
+        }
+        let mut scope = only.as_ref().map(|scope| scope.text.clone());
         let mut omissions = Vec::new();
         if !admin.sees_all_topics().await? {
             omissions.push(Omission::HiddenTopics);
             // Else a user with more rights would prune the topics that this one cannot see.
             scope = Some(Vec::from_iter(state.topics.keys().map(|it| regex::escape(it))).join("|"));
         }
-        Ok(Export { tree: tree(&state, scope, &mut omissions), omissions })
+        let mut sections = Vec::from_iter(pins.then(|| leaf("cluster_id", &*state.cluster_id)));
+        if !except.is_empty() {
+            let all = Vec::from_iter(except.iter().map(|it| it.text.as_str()));
+            sections.push(leaf("except_topics", all.join("|")));
+        }
+        sections.extend(self::sections(&state, scope, only.is_none(), &mut omissions));
+        Ok(Export { tree: Tree::Map(sections), omissions })
     }
 
     pub fn yaml(&self) -> String {
@@ -73,9 +97,15 @@ impl Export {
     }
 }
 
-fn tree(state: &State, scope: Option<String>, omissions: &mut Vec<Omission>) -> Tree {
+/// Only the file of a whole cluster has its configs and quotas.
+fn sections(
+    state: &State,
+    scope: Option<String>,
+    is_whole: bool,
+    omissions: &mut Vec<Omission>,
+) -> Vec<(String, Tree)> {
     let mut sections = Vec::new();
-    if let Some(values) = visible(&state.configs, "the cluster's configs", omissions) {
+    if is_whole && let Some(values) = visible(&state.configs, "the cluster's configs", omissions) {
         sections.push(("configs".to_owned(), configs(values, omissions)));
     }
     sections.extend(scope.map(|scope| leaf("only_topics", scope)));
@@ -95,10 +125,10 @@ fn tree(state: &State, scope: Option<String>, omissions: &mut Vec<Omission>) -> 
     if let Some(Some(all)) = visible(&state.acls, "the ACLs", omissions) {
         sections.push(("acls".to_owned(), acls(all)));
     }
-    if let Some(all) = visible(&state.quotas, "the quotas", omissions) {
+    if is_whole && let Some(all) = visible(&state.quotas, "the quotas", omissions) {
         sections.push(("quotas".to_owned(), Tree::List(all.iter().map(quota).collect())));
     }
-    Tree::Map(sections)
+    sections
 }
 
 fn visible<'a, T>(

@@ -17,10 +17,11 @@ mod tree;
 mod yaml;
 
 pub use error::ApplyError;
-pub use export::{Export, Omission, TopicScope};
+pub use export::{Export, Omission, Selection, TopicScope};
 pub use manifest::{Manifest, ValueParsers};
 pub use plan::Plan;
 pub use requests::{Requests, Work, batches, compare, until_visible, validate};
+pub use risk::loss;
 pub use state::MissingRight;
 pub use step::{Line, Step, Verb};
 pub use yaml::{Place, Problem, UnmanagedConfig};

@@ -1,9 +1,9 @@
 //! Reads the wanted state from files. Reports all problems at once, each with its file and line.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::rc::Rc;
 
-use klog_auth::{Acl, PatternType, Permission, WILDCARD};
+use klog_auth::{Acl, PatternType, Permission, ResourceType, WILDCARD};
 use klog_base::TopicName;
 use klog_client::ByteString;
 use klog_config::nearest;
@@ -22,10 +22,29 @@ pub type Placed<K, V> = BTreeMap<K, (V, Place)>;
 pub struct Manifest {
     pub(crate) configs: Option<Placed<String, String>>,
     pub(crate) topics: Placed<TopicName, Topic>,
-    /// The topics that pruning may delete, per document with topics; `None` for all.
-    scopes: Vec<Option<Regex>>,
+    /// The cluster that the files are for.
+    pub(crate) cluster_id: Option<(String, Place)>,
+    claims: Vec<Claim>,
+    /// Topics that the caller keeps out of the plan.
+    excluded: Vec<Regex>,
     pub(crate) acls: Option<BTreeMap<Acl, Place>>,
     pub(crate) quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
+}
+
+/// A document's claim that its sections list everything within its scope.
+struct Claim {
+    file: Rc<str>,
+    sections: Vec<Section>,
+    only: Option<Regex>,
+    except: Option<Regex>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Section {
+    Configs,
+    Topics,
+    Acls,
+    Quotas,
 }
 
 pub struct Topic {
@@ -39,8 +58,8 @@ pub struct Topic {
 /// Files spell these values as the caller's options do. An error explains the valid form.
 #[derive(Clone, Copy)]
 pub struct ValueParsers {
-    /// `7d`
-    pub duration: fn(&str) -> Result<Duration, String>,
+    /// The value of the config with this key, such as `7d`.
+    pub config: fn(&str, &str) -> Result<String, String>,
     /// `1GiB`
     pub size: fn(&str) -> Result<u64, String>,
     /// A regular expression that has to match the whole name of a topic.
@@ -72,10 +91,51 @@ impl Manifest {
         if reader.problems.is_empty() { Ok(reader.manifest) } else { Err(reader.problems) }
     }
 
-    /// Whether the files claim to list all topics with a name like this.
-    pub fn covers(&self, topic: &str) -> bool {
-        self.scopes.iter().any(|scope| scope.as_ref().is_none_or(|scope| scope.is_match(topic)))
+    /// Keeps the topics that match a pattern, and the ACLs on them, out of all plans.
+    pub fn exclude(&mut self, patterns: Vec<Regex>) {
+        let is_kept = |name: &str| !patterns.iter().any(|it| it.is_match(name));
+        self.topics.retain(|name, _| is_kept(name));
+        self.acls.iter_mut().for_each(|all| all.retain(|acl, _| topic_of(acl).is_none_or(is_kept)));
+        self.excluded = patterns;
     }
+
+    /// [`Self::claims`] for an ACL. A prefix or a wildcard may cover topics that were taken out.
+    pub(crate) fn claims_acl(&self, acl: &Acl) -> bool {
+        let has_exceptions =
+            !self.excluded.is_empty() || self.claims.iter().any(|it| it.except.is_some());
+        let is_broad = acl.resource == ResourceType::Topic
+            && (acl.pattern == PatternType::Prefixed || topic_of(acl).is_none());
+        !(has_exceptions && is_broad) && self.claims(Section::Acls, topic_of(acl))
+    }
+
+    /// Whether the files claim to list all items of a section like one that concerns this `topic`, or
+    /// none. A document with a scope claims only its own topics and their ACLs.
+    pub(crate) fn claims(&self, section: Section, topic: Option<&str>) -> bool {
+        let matches = |pattern: &Regex| topic.is_some_and(|topic| pattern.is_match(topic));
+        let covers = |claim: &Claim| {
+            // A scope in a document without sections is for its file, or else for all files.
+            let is_alone = |it: &Claim| {
+                self.claims.iter().all(|other| other.file != it.file || other.sections.is_empty())
+            };
+            let is_shared =
+                |it: &&Claim| it.sections.is_empty() && (it.file == claim.file || is_alone(it));
+            let scopes = || self.claims.iter().filter(is_shared).chain([claim]);
+            let of_file = self.claims.iter().filter(|it| it.file == claim.file);
+            let only = match &claim.only {
+                Some(own) => vec![own],
+                None => Vec::from_iter(of_file.chain(scopes()).filter_map(|it| it.only.as_ref())),
+            };
+            (only.is_empty() || only.into_iter().any(matches))
+                && !scopes().filter_map(|it| it.except.as_ref()).any(matches)
+        };
+        !self.excluded.iter().any(matches)
+            && self.claims.iter().any(|claim| claim.sections.contains(&section) && covers(claim))
+    }
+}
+
+/// The name or the prefix of the topics that an ACL is about.
+pub(crate) fn topic_of(acl: &Acl) -> Option<&str> {
+    (acl.resource == ResourceType::Topic && *acl.name != *WILDCARD).then_some(&*acl.name)
 }
 
 struct Reader {
@@ -119,6 +179,10 @@ impl Reader {
         let mut fields = Fields::new();
         for field in self.entries(entry) {
             let key = field.key.as_str();
+            // A place for anchors, as in the files of Docker Compose.
+            if key.starts_with("x-") {
+                continue;
+            }
             if known.contains(&key) {
                 fields.insert(key, field);
                 continue;
@@ -161,16 +225,27 @@ impl Reader {
     }
 
     fn document(&mut self, document: &Entry) {
-        let fields = self.fields(document, &["configs", "only_topics", "topics", "acls", "quotas"]);
+        let known =
+            ["cluster_id", "configs", "only_topics", "except_topics", "topics", "acls", "quotas"];
+        let fields = self.fields(document, &known);
+        fields.get("cluster_id").into_iter().for_each(|entry| self.cluster_id(entry));
+        let [only, except] = ["only_topics", "except_topics"]
+            .map(|key| fields.get(key).and_then(|it| self.value(it, self.parsers.whole_name)));
+        let sections = [
+            ("configs", Section::Configs),
+            ("topics", Section::Topics),
+            ("acls", Section::Acls),
+            ("quotas", Section::Quotas),
+        ];
+        let sections = sections.iter().filter(|(key, _)| fields.contains_key(key)).map(|it| it.1);
+        let (file, sections) = (document.place.file.clone(), sections.collect());
+        self.manifest.claims.push(Claim { file, sections, only, except });
         if let Some(entry) = fields.get("configs") {
             let mut all = self.manifest.configs.take().unwrap_or_default();
             self.configs(entry, &mut all);
             self.manifest.configs = Some(all);
         }
-        let scope =
-            fields.get("only_topics").and_then(|it| self.value(it, self.parsers.whole_name));
         if let Some(entry) = fields.get("topics") {
-            self.manifest.scopes.push(scope);
             let mut all = std::mem::take(&mut self.manifest.topics);
             self.entries(entry).iter().for_each(|topic| self.topic(topic, &mut all));
             self.manifest.topics = all;
@@ -190,11 +265,21 @@ impl Reader {
         }
     }
 
+    fn cluster_id(&mut self, entry: &Entry) {
+        let Some(id) = self.value(entry, |text| Ok(text.trim().to_owned())) else { return };
+        let (first, place) =
+            self.manifest.cluster_id.get_or_insert((id.clone(), entry.place.clone()));
+        if *first != id {
+            self.problems
+                .push(entry.place.problem(format!("{place} is for another cluster, {first}")));
+        }
+    }
+
     fn configs(&mut self, entry: &Entry, all: &mut Placed<String, String>) {
         let parsers = self.parsers;
         for config in self.entries(entry) {
             if let Some(value) =
-                self.value(config, |text| Ok(without_unit(&config.key, text, parsers)))
+                self.value(config, |text| (parsers.config)(&config.key, text.trim()))
             {
                 self.once(all, config.key.clone(), value, config);
             }
@@ -327,16 +412,4 @@ fn quota_value(
         Err(_) => return Err("write a number".to_owned()),
     };
     key.check(value).map(|()| value)
-}
-
-/// `7d` for a key that ends in `.ms`, and `1GiB` for `.bytes`, as a number. The brokers judge all
-/// other values.
-fn without_unit(key: &str, text: &str, parsers: ValueParsers) -> String {
-    let text = text.trim();
-    let number = match key.rsplit('.').next() {
-        Some("ms") => (parsers.duration)(text).ok().map(|time| time.as_millis().to_string()),
-        Some("bytes") if text.ends_with('B') => (parsers.size)(text).ok().map(|it| it.to_string()),
-        _ => None,
-    };
-    number.unwrap_or_else(|| text.to_owned())
 }

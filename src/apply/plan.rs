@@ -9,6 +9,7 @@ use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
 use klog_survey::settings::is_secret;
 
+use crate::manifest::Section::{Configs, Quotas, Topics};
 use crate::manifest::{self, Manifest, Placed};
 use crate::risk;
 use crate::state::{self, Section, State, Values};
@@ -20,6 +21,7 @@ const PERMANENT: &str = "min.insync.replicas";
 
 #[derive(Default)]
 pub struct Plan {
+    pub cluster_id: String,
     pub steps: Vec<Step>,
     /// Any of these stops the whole plan.
     pub problems: Vec<Problem>,
@@ -32,13 +34,21 @@ pub struct Plan {
 
 impl Plan {
     pub(crate) fn make(manifest: &Manifest, state: &State, prunes: bool) -> Plan {
-        let mut plan = Plan { prunes, ..Plan::default() };
+        let mut plan = Plan { cluster_id: state.cluster_id.clone(), prunes, ..Plan::default() };
+        if let Some((id, place)) =
+            manifest.cluster_id.as_ref().filter(|it| it.0 != state.cluster_id)
+        {
+            let text = format!("the file is for cluster {id}, but this is {}", state.cluster_id);
+            plan.problems.push(place.problem(text));
+            return plan;
+        }
         if let Some((wanted, found)) =
             plan.both(&manifest.configs, &state.configs, "the cluster's configs")
         {
             plan.check_cluster_keys(wanted, found);
             let subject = Line::new(Verb::Change, "cluster", None);
-            plan.configs(ConfigResource::Broker(None), &subject, wanted, found);
+            let is_claimed = manifest.claims(Configs, None);
+            plan.configs(ConfigResource::Broker(None), &subject, (wanted, is_claimed), found);
         }
         for (name, (wanted, place)) in &manifest.topics {
             match state.topics.get(name) {
@@ -47,18 +57,19 @@ impl Plan {
             }
         }
         for name in state.topics.keys().filter(|name| !manifest.topics.contains_key(*name)) {
-            if manifest.covers(name) && plan.may_delete() {
+            if !name.holds_state() && manifest.claims(Topics, Some(name)) && plan.may_delete() {
                 let line = Line::new(Verb::Delete, "topic", Some(name.to_string()));
                 let line = line.with_loss(Some("deletes all its records".to_owned()));
                 plan.add(Action::DeleteTopic(name.clone()), line, None);
             }
         }
         if let Some((wanted, found)) = plan.both(&manifest.acls, &state.acls, "the ACLs") {
-            plan.acls(wanted, found.as_deref());
+            plan.acls(manifest, wanted, found.as_deref());
         }
         if let Some((wanted, found)) = plan.both(&manifest.quotas, &state.quotas, "the quotas") {
             let (no_wanted, no_found) = (Placed::new(), BTreeMap::new());
-            for entity in BTreeSet::from_iter(wanted.keys().chain(found.keys())) {
+            let others = found.keys().filter(|_| manifest.claims(Quotas, None));
+            for entity in BTreeSet::from_iter(wanted.keys().chain(others)) {
                 let wanted = wanted.get(entity).unwrap_or(&no_wanted);
                 plan.quotas(entity, wanted, found.get(entity).unwrap_or(&no_found));
             }
@@ -157,7 +168,7 @@ impl Plan {
                 self.problems.push(place.problem(text));
             } else if to != from {
                 let warning = match to > from {
-                    true => "copies all its records, without a throttle",
+                    true => "copies all its records; --throttle limits the rate",
                     false => "the topic survives the loss of fewer nodes",
                 };
                 let action = Action::Resize(name.clone(), to);
@@ -170,7 +181,7 @@ impl Plan {
         }
         let section = format!("the configs of topic {name}");
         if let Some((wanted, found)) = self.both(&wanted.configs, &found.configs, &section) {
-            self.configs(ConfigResource::Topic(name.to_string()), &subject, wanted, found);
+            self.configs(ConfigResource::Topic(name.to_string()), &subject, (wanted, true), found);
         }
     }
 
@@ -202,7 +213,7 @@ impl Plan {
         &mut self,
         resource: ConfigResource,
         subject: &Line,
-        wanted: &Placed<String, String>,
+        (wanted, is_claimed): (&Placed<String, String>, bool),
         found: &Values,
     ) {
         let (mut changes, mut lines, mut keys) = (Vec::new(), Vec::new(), Vec::new());
@@ -211,7 +222,7 @@ impl Plan {
             let is_permanent = key == PERMANENT && resource == ConfigResource::Broker(None);
             match (own, to) {
                 (Some(own), Some((to, _))) if is_same(own, to) => continue,
-                (_, None) if is_permanent || !self.may_delete() => continue,
+                (_, None) if is_permanent || !is_claimed || !self.may_delete() => continue,
                 _ => keys.extend(to.map(|(_, place)| (key.clone(), place.clone()))),
             }
             let to = to.map(|(value, _)| value.clone());
@@ -231,7 +242,7 @@ impl Plan {
         }
     }
 
-    fn acls(&mut self, wanted: &BTreeMap<Acl, Place>, found: Option<&[Acl]>) {
+    fn acls(&mut self, manifest: &Manifest, wanted: &BTreeMap<Acl, Place>, found: Option<&[Acl]>) {
         let Some(found) = found else {
             let text = "the cluster checks no ACLs: its nodes need authorizer.class.name";
             return self.problems.extend(wanted.values().min().map(|place| place.problem(text)));
@@ -247,7 +258,7 @@ impl Plan {
             }
         }
         for acl in found.into_iter().filter(|acl| !wanted.contains_key(acl)) {
-            if self.may_delete() {
+            if manifest.claims_acl(acl) && self.may_delete() {
                 self.add(Action::DeleteAcl(acl.clone()), line(Verb::Delete, acl), None);
             }
         }

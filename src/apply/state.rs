@@ -21,6 +21,7 @@ pub type Section<T> = Result<T, MissingRight>;
 pub struct MissingRight(&'static str);
 
 pub struct State {
+    pub cluster_id: String,
     /// The number of running brokers.
     pub brokers: usize,
     pub configs: Section<Values>,
@@ -114,8 +115,10 @@ impl State {
             }
             all
         });
+        let cluster = cluster?;
         Ok(State {
-            brokers: cluster?.brokers.len(),
+            brokers: cluster.brokers.len(),
+            cluster_id: cluster.cluster_id,
             configs: entries.map(|it| Values::of(it, ConfigSource::DynamicDefaultBroker)),
             topics,
             acls: section(acls, "describe on cluster")?,

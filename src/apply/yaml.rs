@@ -1,7 +1,7 @@
 //! Parses YAML into a tree whose nodes know their line. All scalars stay text: a topic named `007`
 //! or `no` keeps its name.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::rc::Rc;
 
@@ -191,7 +191,21 @@ where
             let node = self.node(event, depth)?;
             match (key.as_str(), &*node.value) {
                 ("<<", Value::Map(inherited)) => merged.extend(inherited.iter().cloned()),
-                ("<<", _) => return Err(place.problem("<< takes one alias of a mapping")),
+                ("<<", Value::List(all))
+                    if all.iter().all(|it| matches!(*it.value, Value::Map(_))) =>
+                {
+                    for node in all {
+                        let Value::Map(inherited) = &*node.value else { continue };
+                        // The earlier mapping wins.
+                        let mut known = HashSet::<String>::from_iter(
+                            merged.iter().map(|it: &Entry| it.key.clone()),
+                        );
+                        merged.extend(
+                            inherited.iter().filter(|it| known.insert(it.key.clone())).cloned(),
+                        );
+                    }
+                }
+                ("<<", _) => return Err(place.problem("<< takes aliases of mappings")),
                 _ => entries.push(Entry { key, place, node }),
             }
         }

@@ -145,7 +145,9 @@ fn chain(probe: &Probe, now: i64, findings: &mut Findings) {
         };
         let problem = format!("the certificate {subject} at {address} {when}");
         let until = (findings.wording.time)(*valid_until);
-        let cause = format!("it is valid until {until}; renew it in the broker's keystore");
+        let cause = format!(
+            "it is valid until {until}; renew it in the broker's keystore, or with `klog init --renew`"
+        );
         findings.add_for_address((Warning, "certificate-expiry"), problem, cause, at);
     }
     if let Some(pair) = probe.chain.windows(2).find(|pair| pair[0].issuer != pair[1].subject) {

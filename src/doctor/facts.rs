@@ -18,6 +18,8 @@ use klog_survey::settings::{self, Configs, is_denied};
 use klog_survey::{Controllers, Survey, address};
 use tokio::time::Instant;
 
+use super::groups::Stalls;
+
 /// Kafka's default of `transaction.max.timeout.ms`.
 const LONGEST_TRANSACTION_MS: i64 = 900_000;
 /// The share of `retention.ms` after which an unread record is about to be deleted, in percent.
@@ -82,6 +84,7 @@ pub struct Cluster {
     /// Running brokers that should copy replicas, but received no byte while klog watched.
     pub idle_targets: BTreeSet<i32>,
     pub watched: Duration,
+    pub stalls: Stalls,
 }
 
 impl Facts {
@@ -137,13 +140,14 @@ impl Cluster {
         let topics = survey.topics.iter().map(|it| ConfigResource::Topic(it.name.to_string()));
         // The starts come first. A group that keeps up has passed them by the time it is asked.
         let starts = offsets::offsets(admin, &survey, Edge::Start).await;
-        let (configs, acls, (groups, unlisted), ends, sees_all) = tokio::join!(
+        let (configs, acls, (groups, unlisted), sees_all) = tokio::join!(
             settings::configs(admin, brokers.chain(topics)),
             settings::acls(admin),
             lag::groups(admin, &survey),
-            offsets::offsets(admin, &survey, Edge::End),
             admin.sees_all_topics(),
         );
+        // The ends come last, so that no group has passed them.
+        let ends = offsets::offsets(admin, &survey, Edge::End).await;
         note_hidden(&survey, &configs, gaps);
         if let Ok(false) = sees_all {
             let right = Obstacle::Right { operation: "describe", resource: "topic:*" };
@@ -173,8 +177,10 @@ impl Cluster {
             hanging: Vec::new(),
             idle_targets: BTreeSet::new(),
             watched: within,
+            stalls: Stalls::default(),
         };
-        let (expiring, hanging, idle_targets) = tokio::join!(
+        let (stalls, expiring, hanging, idle_targets) = tokio::join!(
+            Stalls::find(&cluster, admin, now()),
             cluster.find_expiring(admin),
             cluster.find_hanging(admin),
             cluster.find_idle_targets(admin),
@@ -192,7 +198,7 @@ impl Cluster {
                 gaps.insert("transactions", right.or_failure(&error));
             }
         }
-        cluster.idle_targets = idle_targets;
+        (cluster.idle_targets, cluster.stalls) = (idle_targets, stalls);
         Ok(cluster)
     }
 

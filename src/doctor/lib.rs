@@ -8,6 +8,7 @@ mod addresses;
 mod bundle;
 mod facts;
 mod finding;
+mod groups;
 mod nodes;
 mod topics;
 
@@ -22,6 +23,7 @@ pub fn examine(facts: &Facts, wording: Wording) -> Vec<Finding> {
     if let Some(cluster) = &facts.cluster {
         nodes::check(cluster, &mut findings);
         topics::check(cluster, &mut findings);
+        groups::check(cluster, &mut findings);
         acls::check(cluster, &mut findings);
     }
     findings.add_gaps(facts);

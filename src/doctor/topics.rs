@@ -1,15 +1,13 @@
-//! Checks the topics: replicas, moves, transactions, and the groups that read them.
+//! Checks the topics: replicas, moves and transactions.
 
 use std::collections::BTreeMap;
 
 use klog_base::{count, quoted};
-use klog_client::GroupType;
-use klog_client::{GroupState, Reassignment, TopicDescription};
-use klog_survey::lag::Group;
+use klog_client::{Reassignment, TopicDescription};
 use klog_survey::partitions::Lack;
 use klog_survey::settings;
 
-use super::facts::{Cluster, EXPIRING_PERCENT};
+use super::facts::Cluster;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
 
@@ -18,7 +16,6 @@ pub fn check(cluster: &Cluster, findings: &mut Findings) {
     cluster.survey.topics.iter().for_each(|topic| replicas(cluster, topic, findings));
     moves(cluster, findings);
     transactions(cluster, findings);
-    cluster.groups.iter().for_each(|group| retention(cluster, group, findings));
 }
 
 fn availability(cluster: &Cluster, findings: &mut Findings) {
@@ -33,7 +30,10 @@ fn availability(cluster: &Cluster, findings: &mut Findings) {
             Lack::Offline => findings.add(
                 (Error, "offline-partitions"),
                 format!("{subject} offline"),
-                "no leader answers, so clients can neither read nor write; start the stopped nodes",
+                match cluster.nodes.iter().any(|node| node.is_wrong()) {
+                    true => "no leader answers, so clients can neither read nor write; start the stopped nodes",
+                    false => "all nodes run, but no replica has all records; restore the disk, or accept the loss with `klog cluster elect --unclean`",
+                },
                 "cluster",
             ),
             Lack::UnderReplicated => findings.add(
@@ -137,49 +137,5 @@ fn transactions(cluster: &Cluster, findings: &mut Findings) {
                  --dry-run"
             ),
         );
-    }
-}
-
-fn retention(cluster: &Cluster, group: &Group, findings: &mut Findings) {
-    let id = &group.listing.group;
-    // A name that begins with a hyphen would be an option.
-    let command = match id.starts_with('-') || id.is_empty() {
-        true => "groups list".to_owned(),
-        false => format!("groups describe {}", quoted(id)),
-    };
-    // A share group finishes records out of order.
-    let up_to = if group.listing.kind == Some(GroupType::Share) { "up to " } else { "" };
-    for (topic, positions) in group.topics().filter(|(it, _)| cluster.has_retention(it)) {
-        let unread_before = |limit: &dyn Fn(i32) -> Option<i64>| {
-            let unread =
-                positions.iter().filter_map(|it| Some(it.records_before(limit(it.partition)?)));
-            unread.fold(0, i64::saturating_add)
-        };
-        let lost = unread_before(&|at| cluster.starts.of(topic).value(at));
-        let expiring = unread_before(&|at| cluster.expiring.get(&(topic.clone(), at)).copied());
-        if lost > 0 {
-            // A group without members may be abandoned.
-            let is_empty = group.listing.state == Some(GroupState::Empty);
-            findings.add(
-                (if is_empty { Warning } else { Error }, "records-lost"),
-                format!("group {id} has lost {up_to}{} of {topic}", count(lost, "record")),
-                "retention or a trim deleted them before the group read them; add consumers, \
-                 lengthen the retention, or delete the group if it is unused",
-                &command,
-            );
-        } else if expiring > 0 {
-            findings.add(
-                (Warning, "records-expiring"),
-                format!(
-                    "group {id} is about to lose {up_to}{} of {topic}",
-                    count(expiring, "record")
-                ),
-                format!(
-                    "they are unread, and older than {EXPIRING_PERCENT} % of retention.ms; add \
-                     consumers or lengthen the retention"
-                ),
-                &command,
-            );
-        }
     }
 }

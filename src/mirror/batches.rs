@@ -4,6 +4,7 @@
 //! timestamps.
 
 use std::collections::HashSet;
+use std::ops::Range;
 
 use bytes::Bytes;
 use klog_base::Order as _;
@@ -16,6 +17,8 @@ use klog_record::{
 
 /// Smaller batches are merged: a request takes only one batch per partition.
 const SMALL_BYTES: usize = 4 << 10;
+/// The size of merged batches, unless the topic's limit is lower.
+pub const MERGED_BYTES: usize = 256 << 10;
 
 /// The reason why a batch cannot be read or built again.
 #[derive(Debug, thiserror::Error)]
@@ -67,7 +70,9 @@ pub fn committed(
             _ if last < next => {}
             AnyBatch::V2(batch) if batch.header().base_offset >= next => kept.push(batch),
             partial_or_old => {
-                kept.extend(rebuilt(&partial_or_old, next).map_err(|fault| fault.at(next))?);
+                kept.extend(
+                    rebuilt(&partial_or_old, next..i64::MAX).map_err(|fault| fault.at(next))?,
+                );
             }
         }
         next = next.max(last.saturating_add(1));
@@ -86,14 +91,26 @@ fn is_abort(marker: &Batch) -> bool {
     key.is_some_and(|key| key.get(2..4) == Some(&[0, 0]))
 }
 
-/// The records from `position` on, in batches of format 2 with the same offsets.
-fn rebuilt(batch: &AnyBatch, position: i64) -> Result<Vec<Batch>, BatchFault> {
+/// The records before `end`.
+///
+/// # Errors
+/// If a batch is damaged.
+pub fn before(mut batches: Vec<Batch>, end: i64) -> Result<Vec<Batch>, BatchFault> {
+    batches.retain(|batch| batch.header().base_offset < end);
+    if let Some(last) = batches.pop_if(|last| last.header().last_offset() >= end) {
+        batches.extend(rebuilt(&AnyBatch::V2(last), 0..end)?);
+    }
+    Ok(batches)
+}
+
+/// The records with these offsets, in batches of format 2.
+fn rebuilt(batch: &AnyBatch, offsets: Range<i64>) -> Result<Vec<Batch>, BatchFault> {
     let codec = match batch {
         AnyBatch::V2(batch) => batch.header().codec()?,
         AnyBatch::Legacy(batch) => batch.codec()?,
     };
     let mut all: Vec<Record> = batch.records(MAX_DECOMPRESSED_BYTES)?.collect::<Result<_, _>>()?;
-    all.retain(|record| record.offset >= position);
+    all.retain(|record| offsets.contains(&record.offset));
     let build = |run: &[Record]| {
         let options = BatchOptions { codec, base_offset: run[0].offset, ..BatchOptions::default() };
         let mut builder = BatchBuilder::new(options);
@@ -118,16 +135,18 @@ pub fn decode(batch: &Batch) -> Result<Vec<Record>, BatchFault> {
     all.map_err(|error| BatchFault::Records(error.into()).at(batch.header().base_offset))
 }
 
-/// Makes batches that a producer may send, of about `limit` bytes at most where it merges them.
+/// Makes batches that a producer may send, and splits those above `max_bytes`.
 /// Reports the source's offsets of their records to `run`, as first offset and count.
 ///
 /// # Errors
 /// If a batch is damaged.
 pub fn repack(
     batches: Vec<Batch>,
-    limit: usize,
+    max_bytes: usize,
     mut run: impl FnMut(i64, u32),
 ) -> Result<Vec<Batch>, BatchFault> {
+    // Half of the limit leaves room for records that grow when they are compressed.
+    let limit = MERGED_BYTES.min(max_bytes / 2);
     let mut out = Vec::new();
     let mut open: Option<(Codec, BatchBuilder)> = None;
     let close = |open: &mut Option<(Codec, BatchBuilder)>, out: &mut Vec<Batch>| {
@@ -139,7 +158,8 @@ pub fn repack(
     let has_neighbours = batches.len() > 1;
     for batch in batches {
         let header = *batch.header();
-        if is_sendable(&header) && !(has_neighbours && batch.size_in_bytes() < SMALL_BYTES) {
+        let is_small = has_neighbours && batch.size_in_bytes() < SMALL_BYTES;
+        if is_sendable(&header) && !is_small && batch.size_in_bytes() <= max_bytes {
             close(&mut open, &mut out)?;
             run(header.base_offset, header.record_count.unsigned_abs());
             out.push(batch);

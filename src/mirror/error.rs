@@ -7,6 +7,7 @@ use crate::batches::BatchFault;
 use crate::cluster::{RefusedGroups, StateFault};
 use crate::folder::FolderError;
 use crate::job::Side;
+use crate::schemas::SchemaFault;
 use crate::topic::{Partition, named};
 
 /// The reason why an attempt of the mirror has ended.
@@ -18,6 +19,9 @@ pub enum MirrorError {
     /// The last failure within the time for retries.
     #[error(transparent)]
     RetryLimit(Transient),
+    /// The failures of single topics, and the one that has ended the mirror, if any.
+    #[error("{} have failed", count(.0.len(), "part"))]
+    Several(Vec<MirrorError>),
     #[error("{step}")]
     Request { step: Step, source: Box<ClientError> },
     #[error(transparent)]
@@ -45,8 +49,22 @@ pub enum MirrorError {
     SourceTruncated { partition: Partition, end: i64, position: i64 },
     #[error(transparent)]
     Loss(Loss),
+    #[error("topic {topic} is also the new name of another topic")]
+    NameTaken { topic: TopicName },
+    #[error("no right to read the offsets of group {group} on the {side}")]
+    OffsetsDenied { group: String, side: Side },
+    #[error("cannot copy the schemas of topic {topic}")]
+    Schemas { topic: TopicName, source: Box<SchemaFault> },
+    #[error(
+        "the target would delete records of topic {topic} at once: they are older than its \
+         retention.ms of {}",
+        klog_base::ms_text(*retention_ms)
+    )]
+    WouldExpire { topic: TopicName, retention_ms: i64 },
     /// The source has another topic of this name than the one that the target cluster has.
-    #[error("topic {topic} was deleted and created again on the source")]
+    #[error(
+        "topic {topic} was deleted and created again on the source, or is the copy of another topic"
+    )]
     SourceRecreated { topic: TopicName },
 
     #[error("topic {topic} was deleted on the target")]
@@ -61,6 +79,9 @@ pub enum MirrorError {
     CreationRefused { topic: TopicName, source: Box<ClientError> },
     #[error("{}", Step::Produce)]
     BatchTooLarge { topic: TopicName, source: Box<ClientError> },
+    /// A request for one topic.
+    #[error("{step}")]
+    TopicRefused { step: Step, topic: TopicName, source: Box<ClientError> },
     #[error("{} is not prepared on the target", named(partition))]
     NotPrepared { partition: Partition },
     #[error("copied all records, but not {}", count(.0.0.len(), "group"))]
@@ -85,6 +106,33 @@ pub enum MirrorError {
     EndNotMapped { partition: Partition },
 }
 
+impl MirrorError {
+    /// The topic, if the failure concerns no other one.
+    pub(crate) fn topic(&self) -> Option<&TopicName> {
+        use MirrorError as E;
+        match self {
+            E::Folder(error) => error.topic(),
+            E::Loss(Loss { partition: (topic, _), .. })
+            | E::Unreadable { partition: (topic, _), .. }
+            | E::SourceTruncated { partition: (topic, _), .. }
+            | E::ForeignRecords { partition: (topic, _) }
+            | E::EndNotMapped { partition: (topic, _) }
+            | E::SourceRecreated { topic }
+            | E::TargetDeleted { topic }
+            | E::LogAppendTime { topic }
+            | E::CreationDenied { topic, .. }
+            | E::CreationRefused { topic, .. }
+            | E::BatchTooLarge { topic, .. }
+            | E::TopicRefused { topic, .. }
+            | E::Schemas { topic, .. }
+            | E::WouldExpire { topic, .. } => {
+                Some(topic).filter(|it| !it.starts_with("__klog_mirror-"))
+            }
+            _ => None,
+        }
+    }
+}
+
 /// A failure after which the mirror opens both sides again. Its text includes the causes.
 #[derive(Debug, thiserror::Error)]
 pub enum Transient {
@@ -92,6 +140,8 @@ pub enum Transient {
     Request { step: Step, cause: Box<ClientError> },
     #[error("{}: {}", Step::StoreState, with_causes(cause))]
     StateNotStored { cause: Box<TransactionError> },
+    #[error("{}", with_causes(cause))]
+    Registry { cause: Box<SchemaFault> },
     #[error("{} has no leader on the {side}", named(partition))]
     NoLeader { partition: Partition, side: Side },
     #[error("{} has no offsets on the {side}", named(partition))]
@@ -135,6 +185,10 @@ pub enum Step {
     AddPartitions,
     #[error("cannot add partitions to topic {0} on the target")]
     AddPartitionsTo(TopicName),
+    #[error(
+        "cannot change the cleanup.policy of topic {0} on the target, to copy its records without a key"
+    )]
+    ChangePolicy(TopicName),
     #[error("cannot get a producer id from the target")]
     InitProducerId,
     #[error("cannot describe the producers of the target")]
@@ -165,6 +219,16 @@ impl Step {
         match error.retriable() {
             true => self.retried(error),
             false => MirrorError::Request { step: self.clone(), source: Box::new(error) },
+        }
+    }
+
+    /// [`Self::failed`] for a refusal that concerns one topic.
+    pub(crate) fn failed_for(&self, topic: &TopicName, error: ClientError) -> MirrorError {
+        match self.failed(error) {
+            MirrorError::Request { step, source } => {
+                MirrorError::TopicRefused { step, topic: topic.clone(), source }
+            }
+            transient => transient,
         }
     }
 

@@ -1,15 +1,17 @@
 //! Describes a mirror: its sides, its topics, and the notes that it reports.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klog_base::{TopicName, count};
+use klog_base::{Millis, TopicName, count};
 use klog_client::Client;
 use regex::Regex;
 
 use crate::cluster::GroupRefusal;
 use crate::error::MirrorError;
+use crate::schemas::Registries;
 use crate::topic::{Partition, Topic, named};
 
 /// Receives notes. The same note may come with each survey of the source.
@@ -19,13 +21,24 @@ pub type OnNote = dyn Fn(MirrorNote) + Send + Sync;
 pub struct MirrorJob {
     pub from: Place,
     pub to: Place,
-    /// No pattern selects all topics but those whose names begin with `__`.
+    /// No pattern selects the renamed topics, or else all but those whose names begin with `__`.
     pub patterns: Vec<TopicPattern>,
+    pub excluded: Vec<TopicPattern>,
+    /// The names on the target, by those on the source. No name is in both roles.
+    pub renames: BTreeMap<TopicName, TopicName>,
+    /// A new copy begins at the first record of this time.
+    pub since: Option<Millis>,
+    /// The copy ends before the first record of this time.
+    pub until: Option<Millis>,
+    /// Bytes per second.
+    pub rate: Option<u64>,
+    /// Without them, schemas only travel as the topic `_schemas`.
+    pub registries: Option<Registries>,
     /// Includes the committed offsets of groups.
     pub groups: bool,
     /// Keeps copying new records, partitions, topics and offsets.
     pub follow: bool,
-    /// Continues although the source has deleted records that are not copied.
+    /// Continues although records are deleted, damaged, or too old for the target.
     pub accept_loss: bool,
     /// The mirror's name on a target cluster; the default is the source's cluster id.
     pub name: Option<String>,
@@ -69,23 +82,46 @@ pub struct TopicPattern {
 impl MirrorJob {
     pub(crate) fn selects(&self, name: &str) -> bool {
         let mut matching = self.patterns.iter().filter(|it| it.whole_name.is_match(name));
+        let is_replaced = self.registries.is_some() && name == TopicName::SCHEMAS;
         match name.starts_with("__") {
+            _ if is_replaced || self.excluded.iter().any(|it| it.whole_name.is_match(name)) => {
+                false
+            }
+            _ if self.renames.contains_key(name) => true,
             true => matching.any(|pattern| pattern.text.starts_with("__")),
-            false => self.patterns.is_empty() || matching.next().is_some(),
+            false => {
+                self.patterns.is_empty() && self.renames.is_empty() || matching.next().is_some()
+            }
         }
+    }
+
+    pub(crate) fn target_name<'a>(&'a self, name: &'a TopicName) -> &'a TopicName {
+        self.renames.get(name).unwrap_or(name)
+    }
+
+    pub(crate) fn source_name<'a>(&'a self, name: &'a TopicName) -> &'a TopicName {
+        self.renames.iter().find(|(_, to)| *to == name).map_or(name, |(from, _)| from)
     }
 
     /// Refuses a pattern that selects nothing, unless its topics may still come.
     pub(crate) fn require_topics(&self, topics: &[Topic]) -> Result<(), MirrorError> {
-        let selects_nothing =
-            |it: &&TopicPattern| !topics.iter().any(|topic| it.whole_name.is_match(&topic.name));
-        let Some(pattern) = self.patterns.iter().find(selects_nothing) else { return Ok(()) };
-        let pattern = pattern.text.clone();
+        let names = || topics.iter().map(|topic| self.source_name(&topic.name));
+        let patterns =
+            self.patterns.iter().filter(|it| !names().any(|name| it.whole_name.is_match(name)));
+        let renamed = self.renames.keys().filter(|from| !names().any(|name| name == *from));
+        let mut missing =
+            patterns.map(|it| it.text.clone()).chain(renamed.map(ToString::to_string));
+        let Some(pattern) = missing.next() else { return Ok(()) };
         if !self.follow {
             return Err(MirrorError::NoMatch { pattern });
         }
         (self.on_note)(MirrorNote::NoMatchYet { pattern });
         Ok(())
+    }
+
+    /// Whether both sides have the same cluster id.
+    pub(crate) fn is_one_cluster(&self) -> bool {
+        matches!((&self.from, &self.to), (Place::Cluster(a), Place::Cluster(b)) if a.cluster_id() == b.cluster_id())
     }
 
     pub(crate) fn reads_cluster(&self) -> bool {
@@ -100,8 +136,38 @@ pub enum MirrorNote {
     NoMatchYet { pattern: String },
     #[error("no right to read the configs of topic {topic} on the {side}")]
     ConfigsDenied { topic: TopicName, side: Side },
-    #[error("no right to read the offsets of group {group} on the {side}")]
-    OffsetsDenied { group: String, side: Side },
+    #[error("the source may have further topics, which this user may not describe")]
+    HiddenTopics,
+    #[error(
+        "topic {topic} has {target} partitions on the target, and {original} on the source; new records \
+         of a key will not go to the partition of its old ones"
+    )]
+    MorePartitions { topic: TopicName, original: usize, target: usize },
+    #[error("topic {topic} has {key}={target} on the target, and {original} on the source")]
+    ConfigDiffers { topic: TopicName, key: &'static str, original: String, target: String },
+    #[error(
+        "cannot see the target's default number of replicas without describe-configs; topic {topic} \
+         gets {replicas}"
+    )]
+    ReplicasGuessed { topic: TopicName, replicas: usize },
+    #[error(
+        "topic {topic} has records without a key; the target does not compact it during the copy"
+    )]
+    CompactionSuspended { topic: TopicName },
+    #[error(
+        "records of topic {topic} seem to have ids of schemas, and the copy lacks the schemas; klog \
+         copies them if both sides have the property schema.registry.url"
+    )]
+    SchemasLeftOut { topic: TopicName },
+    #[error(
+        "records of topic {topic} seem to have ids of schemas that the source's registry lacks"
+    )]
+    SchemasUnknown { topic: TopicName },
+    #[error(
+        "share group {group} is copied without its configs; on the target it gets aborted records \
+         unless `klog groups configs` sets share.isolation.level=read_committed there"
+    )]
+    ShareConfigsLeftOut { group: String },
     /// Each of `configs` is `KEY=VALUE`.
     #[error("topic {topic} is created without {}", configs.join(", "))]
     ConfigsLeftOut { topic: TopicName, configs: Vec<String> },

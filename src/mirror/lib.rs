@@ -3,7 +3,8 @@
 //!
 //! A source reads committed batches, and a target appends them. The target alone knows how far the
 //! copy is. So there is one way to recover, from a moved leader as from kill -9: after a
-//! [`MirrorError::Transient`], the mirror opens the target again and continues there.
+//! [`MirrorError::Transient`], the mirror opens the target again and continues there. It does
+//! the same, without the topic, after a failure that concerns one topic.
 
 mod batches;
 mod cluster;
@@ -14,7 +15,10 @@ mod job;
 mod offset_map;
 mod plan;
 mod retries;
-mod sides;
+mod schemas;
+mod skipped;
+mod source;
+mod target;
 mod topic;
 mod verify;
 
@@ -25,5 +29,6 @@ pub use error::{Loss, MirrorError, Step, Transient};
 pub use folder::{FolderError, ManifestFault, SegmentFault};
 pub use job::{MirrorJob, MirrorNote, OnNote, Place, Side, TopicPattern};
 pub use plan::{PlannedChange, PlannedTopic, plan};
-pub use topic::{Extent, Groups, Partition, Positions, Topic};
+pub use schemas::{Registries, SchemaFault};
+pub use topic::{Extent, Group, Groups, Partition, Positions, Topic};
 pub use verify::{Compared, verify};

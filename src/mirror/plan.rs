@@ -6,7 +6,9 @@ use crate::copy::check_positions;
 use crate::error::MirrorError;
 use crate::job::{MirrorJob, Side};
 use crate::retries::Retries;
-use crate::sides::{Access, Source, Target};
+use crate::skipped::Skipped;
+use crate::source::Source;
+use crate::target::{Access, Target};
 use crate::topic::Topic;
 
 /// The work that a copy has left in one topic.
@@ -29,34 +31,44 @@ pub enum PlannedChange {
     None,
 }
 
-/// Plans the copy of each selected topic.
+/// Adds the plan for each selected topic to `planned`.
 ///
 /// # Errors
-/// A side cannot be read, or a copy would refuse to start.
-pub async fn plan(job: &MirrorJob) -> Result<Vec<PlannedTopic>, MirrorError> {
-    let mut retries = Retries::new(job.retry_limit);
+/// A side cannot be read, or a copy would refuse some topics.
+pub async fn plan(job: &MirrorJob, planned: &mut Vec<PlannedTopic>) -> Result<(), MirrorError> {
+    let (mut retries, mut skipped) = (Retries::new(job.retry_limit), Skipped::default());
     loop {
-        match attempt(job).await {
-            Ok(planned) => return Ok(planned),
-            Err(error) => retries.on_failure(error).await?,
+        let error = match attempt(job, &mut skipped).await {
+            Ok(rows) => {
+                planned.extend(rows);
+                return skipped.finish(Ok(()));
+            }
+            Err(error) => error,
+        };
+        if let Err(error) = skipped.add(error)
+            && let Err(error) = retries.on_failure(error).await
+        {
+            return skipped.finish(Err(error));
         }
     }
 }
 
-async fn attempt(job: &MirrorJob) -> Result<Vec<PlannedTopic>, MirrorError> {
-    let mut source = Source::open(&job.from, Side::Source)?;
+async fn attempt(job: &MirrorJob, skipped: &mut Skipped) -> Result<Vec<PlannedTopic>, MirrorError> {
+    let mut source = Source::open(job, Side::Source)?;
+    if job.accept_loss {
+        source.skip_damage();
+    }
     let mut target = Target::open(job, &source, Access::Inspect).await?;
-    let (topics, groups) = source.survey(job).await?;
-    job.require_topics(&topics)?;
+    let (topics, groups) = source.survey(skipped).await?;
     if let Target::Cluster(writer) = &target {
         writer.check_ids(&topics, &[].into(), job.reads_cluster()).await?;
     }
-    let mut positions = target.prepare(&topics, &*job.on_note).await?;
+    let mut positions = target.prepare(&topics, job).await?;
     check_positions(job, &topics, &mut positions)?;
     let row = |topic: &Topic| {
         let known = topic.extents().filter(|(key, _)| positions.contains_key(key)).count();
         let left =
-            topic.extents().map(|(key, it)| it.end - positions.get(&key).unwrap_or(&it.start));
+            topic.extents().map(|(key, it)| it.end - positions.get(&key).unwrap_or(&it.from));
         let offsets = left.map(|left| left.max(0)).sum();
         let change = match (known, offsets) {
             (0, _) => PlannedChange::Create,
@@ -65,7 +77,7 @@ async fn attempt(job: &MirrorJob) -> Result<Vec<PlannedTopic>, MirrorError> {
             _ => PlannedChange::Continue,
         };
         let groups =
-            groups.values().filter(|it| it.keys().any(|(of, _)| *of == topic.name)).count();
+            groups.values().filter(|it| it.offsets.keys().any(|(of, _)| *of == topic.name)).count();
         let partitions = topic.partitions.len();
         PlannedTopic { topic: topic.name.clone(), change, partitions, offsets, groups }
     };

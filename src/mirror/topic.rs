@@ -12,6 +12,18 @@ pub type Partition = (TopicName, i32);
 /// The bytes of one read from the source. A few such rounds are in memory at a time.
 pub const ROUND_BYTES: usize = 4 << 20;
 
+/// The configs that decide which records a topic accepts and keeps. A copy gets their values, wherever
+/// the source has them from.
+pub const CARRIED: [&str; 7] = [
+    "cleanup.policy",
+    "delete.retention.ms",
+    "max.message.bytes",
+    "message.timestamp.after.max.ms",
+    "min.compaction.lag.ms",
+    "retention.bytes",
+    "retention.ms",
+];
+
 /// A topic of the source.
 #[derive(Clone, Debug)]
 pub struct Topic {
@@ -21,6 +33,8 @@ pub struct Topic {
     pub replication_factor: usize,
     /// The configs that are set on the topic itself; `None` without the right to read them.
     pub configs: Option<BTreeMap<String, String>>,
+    /// The values of [`CARRIED`] that apply by the defaults of the brokers.
+    pub inherited: BTreeMap<String, String>,
     /// Whether records may be missing between others. True if the configs do not say.
     pub may_be_compacted: bool,
     pub partitions: Vec<Extent>,
@@ -30,13 +44,44 @@ pub struct Topic {
 #[derive(Clone, Copy, Debug)]
 pub struct Extent {
     pub start: i64,
-    /// The last stable offset: the end of what can be copied.
+    /// The offset at which a new copy begins.
+    pub from: i64,
+    /// The end of what can be copied: the last stable offset, or the end of the job's time range.
     pub end: i64,
+    /// Whether `end` is that of the time range.
+    pub is_cut: bool,
     /// Beyond `end` while a transaction is open.
     pub high_watermark: i64,
 }
 
+impl Extent {
+    pub fn new(start: i64, end: i64, high_watermark: i64) -> Extent {
+        Extent { start, from: start, end, is_cut: false, high_watermark }
+    }
+
+    /// The offsets that wait for the end of an open transaction.
+    pub fn unstable(&self) -> i64 {
+        if self.is_cut { 0 } else { self.high_watermark - self.end }
+    }
+}
+
 impl Topic {
+    /// The value that applies, if it is known.
+    pub fn config(&self, key: &str) -> Option<&str> {
+        let own = self.configs.as_ref().and_then(|configs| configs.get(key));
+        own.or_else(|| self.inherited.get(key)).map(String::as_str)
+    }
+
+    /// Whether `cleanup.policy` has this word. True if the configs are hidden.
+    pub fn has_policy(&self, word: &str) -> bool {
+        self.configs.is_none() || self.config("cleanup.policy").unwrap_or("delete").contains(word)
+    }
+
+    /// `None` if time deletes no record, or the configs do not say.
+    pub fn retention_ms(&self) -> Option<i64> {
+        self.config("retention.ms")?.parse().ok().filter(|ms| *ms >= 0 && self.has_policy("delete"))
+    }
+
     pub fn extents(&self) -> impl Iterator<Item = (Partition, Extent)> {
         (0..).zip(&self.partitions).map(|(number, extent)| ((self.name.clone(), number), *extent))
     }
@@ -45,8 +90,15 @@ impl Topic {
 /// For each partition, the next offset to read from the source.
 pub type Positions = BTreeMap<Partition, i64>;
 
-/// Committed offsets by group.
-pub type Groups = BTreeMap<String, GroupOffsets>;
+/// The committed offsets of a group. Those of a share group are its first unfinished records.
+#[derive(Debug, Default)]
+pub struct Group {
+    pub is_share: bool,
+    pub offsets: GroupOffsets,
+}
+
+/// By id.
+pub type Groups = BTreeMap<String, Group>;
 
 /// Consecutive committed batches of a partition, with the offsets of the source.
 #[derive(Debug)]
@@ -66,6 +118,10 @@ impl Piece {
     pub fn bytes(&self) -> u64 {
         self.batches.iter().map(|batch| batch.size_in_bytes() as u64).sum()
     }
+}
+
+pub fn now_ms() -> i64 {
+    std::time::SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis() as i64)
 }
 
 /// `orders-3`, as Kafka names a partition.

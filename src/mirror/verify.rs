@@ -1,6 +1,7 @@
 //! Reads both sides of a mirror and compares them record by record.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
 use klog_base::TopicName;
@@ -11,8 +12,11 @@ use crate::batches;
 use crate::error::MirrorError;
 use crate::job::{MirrorJob, Side};
 use crate::retries::Retries;
-use crate::sides::{Access, Source, Target};
-use crate::topic::{Extent, Groups, Partition, Topic};
+use crate::schemas::Schemas;
+use crate::skipped::Skipped;
+use crate::source::Source;
+use crate::target::{Access, Target};
+use crate::topic::{Extent, Groups, Partition, Topic, now_ms};
 
 /// Receives the topic and the bytes of each read.
 type OnRead<'a> = &'a (dyn Fn(&TopicName, u64) + Sync);
@@ -23,7 +27,7 @@ pub struct Compared {
     pub topic: String,
     /// Records that both sides have alike.
     pub equal: u64,
-    /// Records that retention or compaction has removed from one side.
+    /// Records that the source has deleted, and those that a later record of their key replaces.
     pub cleaned: u64,
     /// Records of the source behind the end of the copy.
     pub pending: u64,
@@ -40,16 +44,24 @@ impl Compared {
     }
 }
 
-/// Compares each selected topic. A difference is a result, not an error.
+/// Adds a row for each selected topic to `compared`. A difference is a result, not an error.
 ///
 /// # Errors
-/// A side cannot be read, or the target is no copy of the source.
-pub async fn verify(job: &MirrorJob, on_read: OnRead<'_>) -> Result<Vec<Compared>, MirrorError> {
-    let (mut retries, mut compared) = (Retries::new(job.retry_limit), Vec::new());
-    while let Err(error) = compare(job, on_read, &mut compared).await {
-        retries.on_failure(error).await?;
+/// A side or some topics cannot be read, or the target is no copy of the source.
+pub async fn verify(
+    job: &MirrorJob,
+    on_read: OnRead<'_>,
+    compared: &mut Vec<Compared>,
+) -> Result<(), MirrorError> {
+    let (mut retries, mut skipped) = (Retries::new(job.retry_limit), Skipped::default());
+    while let Err(error) = compare(job, on_read, compared, &mut skipped).await {
+        if let Err(error) = skipped.add(error)
+            && let Err(error) = retries.on_failure(error).await
+        {
+            return skipped.finish(Err(error));
+        }
     }
-    Ok(compared)
+    skipped.finish(Ok(()))
 }
 
 /// Compares the topics that `compared` lacks.
@@ -57,15 +69,17 @@ async fn compare(
     job: &MirrorJob,
     on_read: OnRead<'_>,
     compared: &mut Vec<Compared>,
+    skipped: &mut Skipped,
 ) -> Result<(), MirrorError> {
-    let mut source = Source::open(&job.from, Side::Source)?;
+    let mut source = Source::open(job, Side::Source)?;
     let mut state = Target::open(job, &source, Access::Inspect).await?;
-    let (topics, groups) = source.survey(job).await?;
-    job.require_topics(&topics)?;
-    let positions = state.prepare(&topics, &*job.on_note).await?;
-    let mut target = Source::open(&job.to, Side::Target)?;
-    let (copies, copied_groups) = target.survey(job).await?;
+    let (topics, groups) = source.survey(skipped).await?;
+    source.note_hidden_topics().await;
+    let positions = state.prepare(&topics, job).await?;
+    let mut target = Source::open(job, Side::Target)?;
+    let (copies, copied_groups) = target.survey_copies(&topics, skipped).await?;
     let groups = state.translate_groups(groups);
+    let mut schemas = Schemas::new(job, Access::Inspect, &topics);
     for topic in &topics {
         if compared.iter().any(|row| row.topic == *topic.name) {
             continue;
@@ -78,13 +92,27 @@ async fn compare(
                 row.differs(|| format!("the target has no partition {at}"));
                 continue;
             };
-            let position = positions.get(&partition).copied().unwrap_or(extent.start);
+            let position = positions.get(&partition).copied().unwrap_or(extent.from);
+            if position > extent.high_watermark {
+                row.differs(|| format!("the source has lost the end of partition {at}"));
+            } else if position < extent.start {
+                row.differs(|| format!("the source has deleted offset {position} of partition {at}, which is not copied"));
+            }
+            let expiry = topic.retention_ms().filter(|_| job.accept_loss);
             let mut pair = Pair {
                 original: Records::new(&mut source, topic, &partition, extent, on_read),
                 copy: Records::new(&mut target, copy, &partition, copied, on_read),
                 state: &state,
+                expired_before: expiry.map_or(i64::MIN, |ms| now_ms().saturating_sub(ms)),
+                unexplained: Unexplained::default(),
             };
+            pair.original.schemas = Some(&mut schemas);
             pair.compare(position, &mut row).await?;
+            pair.unexplained.report(partition.1, &mut row);
+            if extent.unstable() > 0 {
+                row.pending += extent.unstable().unsigned_abs();
+                row.detail.get_or_insert_with(|| format!("partition {at} has an open transaction"));
+            }
         }
         compare_groups(topic, &groups, &copied_groups, &mut row);
         compared.push(row);
@@ -92,50 +120,107 @@ async fn compare(
     Ok(())
 }
 
-/// A group may be further on the target, where it may already run.
 fn compare_groups(topic: &Topic, wanted: &Groups, found: &Groups, row: &mut Compared) {
-    for (group, offsets) in wanted {
-        for (partition, committed) in offsets.iter().filter(|((of, _), _)| *of == topic.name) {
-            let found = found.get(group).and_then(|it| it.get(partition)).map(|it| it.offset);
-            if found.is_none_or(|found| found < committed.offset) {
+    for (id, group) in wanted {
+        let copy = found.get(id).filter(|copy| copy.is_share == group.is_share);
+        for (partition, committed) in group.offsets.iter().filter(|((of, _), _)| *of == topic.name)
+        {
+            let found = copy.and_then(|it| it.offsets.get(partition)).map(|it| it.offset);
+            if found != Some(committed.offset) {
                 let found = found.map_or("-".to_owned(), |found| found.to_string());
                 let (number, wanted) = (partition.1, committed.offset);
                 row.differs(|| {
-                    format!("group {group} is at {found} in partition {number}, not at {wanted}")
+                    format!("group {id} is at {found} in partition {number}, not at {wanted}")
                 });
             }
         }
     }
 }
 
-/// One partition on both sides.
-struct Pair<'a> {
-    original: Records<'a>,
-    copy: Records<'a>,
-    state: &'a Target,
+/// Records that only one side has. Compaction explains one if a later record has its key.
+#[derive(Default)]
+struct Unexplained {
+    /// The last such record of each key, by the key's hash: its side and its offset there.
+    by_key: HashMap<(u64, bool), i64>,
+    hasher: RandomState,
 }
 
-impl Pair<'_> {
-    /// `position` is the source's offset behind the copied records.
+impl Unexplained {
+    fn add(&mut self, side: Side, record: &Record, row: &mut Compared) {
+        let key = (self.hasher.hash_one(&record.key), side == Side::Target);
+        // The cleaner drops a record without a key, and a tombstone after a while.
+        let earlier = match record.key.is_some() && record.value.is_some() {
+            true => self.by_key.insert(key, record.offset),
+            false => {
+                row.cleaned += 1;
+                self.by_key.remove(&key)
+            }
+        };
+        row.cleaned += u64::from(earlier.is_some());
+    }
+
+    /// Both sides have this record, so they may lack the earlier ones of its key.
+    fn explain(&mut self, record: &Record, row: &mut Compared) {
+        if !self.by_key.is_empty() {
+            let hash = self.hasher.hash_one(&record.key);
+            row.cleaned +=
+                [true, false].iter().filter_map(|it| self.by_key.remove(&(hash, *it))).count()
+                    as u64;
+        }
+    }
+
+    fn report(self, number: i32, row: &mut Compared) {
+        let Some(((_, is_target), at)) = self.by_key.iter().min_by_key(|(_, at)| **at) else {
+            return;
+        };
+        row.different += self.by_key.len() as u64;
+        row.detail.get_or_insert_with(|| match is_target {
+            true => format!(
+                "the source has deleted the key of the target's offset {at} of partition {number}"
+            ),
+            false => format!("the target lacks offset {at} of partition {number}"),
+        });
+    }
+}
+
+/// One partition on both sides.
+struct Pair<'a, 'job> {
+    original: Records<'a, 'job>,
+    copy: Records<'a, 'job>,
+    state: &'a Target,
+    /// The user accepts that the target has deleted older records, which the source will delete too.
+    expired_before: i64,
+    unexplained: Unexplained,
+}
+
+impl Pair<'_, '_> {
+    /// `position` is the source's offset after the copied records.
     async fn compare(&mut self, position: i64, row: &mut Compared) -> Result<(), MirrorError> {
-        let partition = self.original.partition;
+        let (partition, source) = (self.original.partition, self.original.topic);
         let number = partition.1;
         let translate = |offset| self.state.translate(partition, offset).unwrap_or(0);
-        let (start, end) = (self.original.extent.start, self.original.extent.end.min(position));
-        let (first_shared, shared_end) = (translate(start), translate(end));
+        let (start, end) = (self.original.extent.from, self.original.extent.end.min(position));
+        // Without retention, only compaction moves the start of a log.
+        let is_cut = source.has_policy("delete") || start > self.original.extent.start;
+        let (first_shared, shared_end) =
+            (if is_cut { translate(start) } else { 0 }, translate(end));
+        let are_compacted = source.has_policy("compact") && self.copy.topic.may_be_compacted;
         let mut copy = self.copy.next().await?;
         loop {
             let original = self.original.next().await?;
-            if original.as_ref().is_some_and(|record| record.offset >= position) {
+            if let Some(pending) = original.as_ref().filter(|record| record.offset >= position) {
+                self.unexplained.explain(pending, row);
                 row.pending += 1;
                 continue;
             }
             let place = original.as_ref().map_or(shared_end, |record| translate(record.offset));
             while let Some(extra) = copy.take_if(|record| record.offset < place) {
-                if extra.offset < first_shared || self.original.topic.may_be_compacted {
+                let at = extra.offset;
+                if at < first_shared {
                     row.cleaned += 1;
+                } else if source.may_be_compacted || !is_cut && at < translate(start) {
+                    self.unexplained.add(Side::Target, &extra, row);
                 } else {
-                    let at = extra.offset;
                     row.differs(|| {
                         format!("only the target has offset {at} of partition {number}")
                     });
@@ -146,8 +231,10 @@ impl Pair<'_> {
             let at = original.offset;
             // The map forgets records that the target has deleted.
             let is_mapped = translate(at.saturating_add(1)) > place;
+            let is_deleted = place < self.copy.extent.start;
             match copy.take_if(|record| is_mapped && record.offset == place) {
                 Some(found) => {
+                    self.unexplained.explain(&original, row);
                     match (Record { offset: at, ..found }) == original {
                         true => row.equal += 1,
                         false => {
@@ -156,10 +243,13 @@ impl Pair<'_> {
                     }
                     copy = self.copy.next().await?;
                 }
-                None if place < self.copy.extent.start => row.cleaned += 1,
-                None if is_mapped && self.copy.topic.may_be_compacted => row.cleaned += 1,
+                None if is_deleted && original.timestamp < self.expired_before => row.cleaned += 1,
+                None if are_compacted && (is_mapped || is_deleted) => {
+                    self.unexplained.add(Side::Source, &original, row);
+                }
                 None => {
-                    row.differs(|| format!("the target lacks offset {at} of partition {number}"))
+                    let verb = if is_deleted { "has deleted" } else { "lacks" };
+                    row.differs(|| format!("the target {verb} offset {at} of partition {number}"));
                 }
             }
         }
@@ -167,8 +257,10 @@ impl Pair<'_> {
 }
 
 /// The committed records of a partition, one by one.
-struct Records<'a> {
-    side: &'a mut Source,
+struct Records<'a, 'job> {
+    side: &'a mut Source<'job>,
+    /// Checks that the target has the schemas of these records.
+    schemas: Option<&'a mut Schemas<'job>>,
     topic: &'a Topic,
     partition: &'a Partition,
     extent: Extent,
@@ -178,16 +270,26 @@ struct Records<'a> {
     on_read: OnRead<'a>,
 }
 
-impl<'a> Records<'a> {
+impl<'a, 'job> Records<'a, 'job> {
     fn new(
-        side: &'a mut Source,
+        side: &'a mut Source<'job>,
         topic: &'a Topic,
         partition: &'a Partition,
         extent: Extent,
         on_read: OnRead<'a>,
-    ) -> Records<'a> {
-        let (position, batches, records) = (extent.start, VecDeque::new(), Default::default());
-        Records { side, topic, partition, extent, position, batches, records, on_read }
+    ) -> Records<'a, 'job> {
+        let (position, batches, records) = (extent.from, VecDeque::new(), Default::default());
+        Records {
+            side,
+            schemas: None,
+            topic,
+            partition,
+            extent,
+            position,
+            batches,
+            records,
+            on_read,
+        }
     }
 
     async fn next(&mut self) -> Result<Option<Record>, MirrorError> {
@@ -203,7 +305,11 @@ impl<'a> Records<'a> {
                 return Ok(None);
             }
             let from = [(self.partition.clone(), self.position)].into();
-            for piece in self.side.read(&from, Duration::from_millis(200)).await? {
+            let pieces = self.side.read(&from, Duration::from_millis(200)).await?;
+            if let Some(schemas) = &mut self.schemas {
+                schemas.carry(&pieces).await?;
+            }
+            for piece in pieces {
                 (self.on_read)(&self.topic.name, piece.bytes());
                 self.position = piece.next;
                 self.batches.extend(piece.batches);

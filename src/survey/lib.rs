@@ -14,6 +14,7 @@ pub mod nodes;
 pub mod offsets;
 pub mod partitions;
 pub mod probe;
+pub mod queues;
 pub mod settings;
 pub mod stopping;
 pub mod voters;

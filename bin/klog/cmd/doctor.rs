@@ -25,7 +25,7 @@ use crate::survey::with_spinner;
 const SHOWN: usize = 3;
 const WIDTH: usize = 80;
 
-/// Examine a cluster, or the connection to it, and explain what is wrong
+/// Examine a cluster or a connection, and explain what is wrong
 ///
 /// Each finding has a severity, a cause and a command. klog changes nothing. A check that needs a
 /// missing right becomes a note. Each answer may take 5s, unless --timeout sets another limit.

@@ -1,6 +1,6 @@
 //! `klog export`: prints the file that `klog apply` reads.
 
-use klog_apply::{Export, TopicScope};
+use klog_apply::{Export, Selection, TopicScope};
 use klog_client::Admin;
 
 use crate::admin_args;
@@ -11,7 +11,7 @@ use crate::output::{Stdout, note};
 use crate::survey::with_spinner;
 use crate::values;
 
-/// Print topics, ACLs, quotas and the cluster's configs as a file for `klog apply`
+/// Print topics, ACLs, quotas and configs as a file for `apply`
 ///
 /// The output is sorted and has no secrets, so it suits version control. It has the configs that
 /// are set, not the defaults. klog names on stderr what a missing right hides.
@@ -21,11 +21,19 @@ use crate::values;
   klog export --topics 'orders.*'
   klog export --profile staging | klog apply --profile production --dry-run")]
 pub struct Args {
-    /// Only topics whose whole name matches this regular expression
+    /// Only topics whose whole name matches this regular expression, and their ACLs
     ///
-    /// The file remembers the pattern: `klog apply --prune` deletes no topic outside of it.
+    /// The file remembers the pattern: `klog apply --prune` deletes nothing outside of it.
     #[arg(long, value_name = "PATTERN", value_parser = pattern)]
     topics: Option<TopicScope>,
+    /// Leave out topics whose whole name matches this regular expression
+    ///
+    /// The file remembers the pattern. May be given more than once.
+    #[arg(long, value_name = "PATTERN", value_parser = pattern)]
+    exclude: Vec<TopicScope>,
+    /// Write the cluster's id into the file, so that no other cluster accepts it
+    #[arg(long)]
+    pin: bool,
     /// How to print the result
     #[arg(long, value_enum, default_value = "yaml", display_order = 700)]
     format: Format,
@@ -51,7 +59,8 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 
 async fn export(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let admin = Admin::new(&admin_args::client(&args.client).await?);
-    let reading = Export::read(&admin, args.topics.as_ref());
+    let selection = Selection { only: args.topics, except: args.exclude, pins: args.pin };
+    let reading = Export::read(&admin, &selection);
     let export =
         with_spinner(shows_progress, "reading the cluster", reading).await.map_err(explain)?;
     export.omissions.iter().for_each(|omission| note(format!("left out {omission}")));

@@ -1,6 +1,9 @@
 //! `klog profiles`
 
-use std::os::unix::fs::PermissionsExt as _;
+use std::collections::BTreeMap;
+use std::fs::DirBuilder;
+use std::io::Write as _;
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,11 +17,12 @@ use serde::Serialize;
 
 use crate::client_args::ClientArgs;
 use crate::connect::{Properties, connect, explain};
+use crate::exit::{Hint as _, usage};
 use crate::logging::LogArgs;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
 use crate::{admin_args, profile, values};
 
-/// List, show and check the profiles that --profile names
+/// List, create, show and check the profiles that --profile names
 ///
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
 #[derive(clap::Args, Debug)]
@@ -44,6 +48,24 @@ enum Command {
   klog profiles list
   klog profiles list --format json")]
     List,
+    /// Save servers and client properties as a profile
+    #[command(after_long_help = "Examples:
+  klog profiles create lab -b node1:9092,node2:9092
+  klog profiles create prod --command-config client.properties -X client.id=ops")]
+    Create {
+        /// The new profile
+        #[arg(value_name = "NAME", value_parser = values::file_stem)]
+        name: String,
+        /// Brokers to connect to first
+        #[arg(short, long, value_name = "HOST:PORT[,…]", value_parser = values::servers)]
+        bootstrap_server: Vec<String>,
+        /// Set a client property; may be given more than once
+        #[arg(short = 'X', long = "property", value_name = "KEY=VALUE", value_parser = values::key_value, allow_hyphen_values = true)]
+        properties: Vec<(String, String)>,
+        /// Begin with the properties of this file
+        #[arg(long, value_name = "FILE")]
+        command_config: Option<PathBuf>,
+    },
     /// Show the properties of a profile, without its secrets
     #[command(after_long_help = "Examples:
   klog profiles show prod
@@ -73,10 +95,61 @@ pub fn run(Args { command, format }: Args, log: &LogArgs) -> anyhow::Result<()> 
     admin_args::run(log, async {
         match command {
             Command::List => list(format),
+            Command::Create { name, bootstrap_server, properties, command_config } => {
+                let (profile, timeout) = (None, None);
+                create(
+                    &name,
+                    &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
+                )
+            }
             Command::Show { name } => show(&name, format),
             Command::Check { names, timeout } => check(names, timeout, format).await,
         }
     })
+}
+
+fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
+    Properties::gather(args, Role::Admin)?.check_typed()?;
+    let mut entries =
+        args.command_config.as_deref().map(entries_in).transpose()?.unwrap_or_default();
+    entries.extend(args.properties.iter().cloned());
+    let servers = Some(args.bootstrap_server.join(",")).filter(|it| !it.is_empty());
+    entries.extend(servers.map(|servers| ("bootstrap.servers".to_owned(), servers)));
+    if entries.is_empty() {
+        return Err(usage("nothing to save")).hint("-b, -X or --command-config");
+    }
+    let mut text = String::new();
+    // The last value of a key counts.
+    for (key, mut value) in BTreeMap::from_iter(entries) {
+        // The profile is used in other directories too.
+        if key.ends_with(".location") && Path::new(&value).exists() {
+            value = std::path::absolute(&value)?.to_string_lossy().into_owned();
+        }
+        text += &format!("{}={}\n", escaped(&key), escaped(&value));
+    }
+    let folder =
+        profile::folder().context("a profile needs the variable HOME or XDG_CONFIG_HOME")?;
+    let file = folder.join(format!("{name}.properties"));
+    let write = || {
+        DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+        let mut next = tempfile::NamedTempFile::new_in(&folder)?;
+        next.write_all(text.as_bytes())?;
+        next.as_file().sync_all()?;
+        next.persist_noclobber(&file).map_err(|refused| refused.error)
+    };
+    write().with_context(|| format!("cannot create {}", file.display()))?;
+    note(format!("saved {}; `klog profiles check {}` tries it", file.display(), quoted(name)));
+    Ok(())
+}
+
+/// A key or a value of a Java properties file.
+fn escaped(text: &str) -> String {
+    let letter = |(at, unit): (usize, u16)| match u8::try_from(unit) {
+        Ok(b'\\') => "\\\\".to_owned(),
+        Ok(byte @ b' '..=b'~') if at > 0 || byte != b' ' => char::from(byte).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    text.encode_utf16().enumerate().map(letter).collect()
 }
 
 fn all_names() -> Vec<String> {
@@ -199,11 +272,15 @@ fn is_secret(key: &str, value: &str) -> bool {
         || (value.contains("://") && value.contains('@'))
 }
 
-fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
+fn entries_in(file: &Path) -> anyhow::Result<Vec<(String, String)>> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let invalid = || format!("{} is not valid", file.display());
     let entries = parse_properties(&decode_properties(&bytes).with_context(invalid)?);
-    let entries = entries.map_err(klog_client::Error::from).with_context(invalid)?;
+    entries.map_err(klog_client::Error::from).with_context(invalid)
+}
+
+fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
+    let entries = entries_in(file)?;
     let property = |(key, value): (String, String)| {
         let value = (!is_secret(&key, &value)).then(|| value.trim().to_owned());
         Property { key, value }

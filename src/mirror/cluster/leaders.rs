@@ -49,7 +49,7 @@ impl Leaders {
             self.admin.describe_topics(names).await.map_err(|error| step.failed(error))?
         {
             if !matches!(topic, Err(ClientError::UnknownTopic { .. })) {
-                found.insert(name, topic.map_err(|error| step.failed(error))?);
+                found.insert(name.clone(), topic.map_err(|error| step.failed_for(&name, error))?);
             }
         }
         Ok(found)
@@ -89,7 +89,7 @@ impl Leaders {
             let [Some(start), Some(end), Some(high_watermark)] = offsets else {
                 return Err(Transient::NoOffsets { partition: key, side: self.side }.into());
             };
-            Ok((key, Extent { start, end, high_watermark }))
+            Ok((key, Extent::new(start, end, high_watermark)))
         };
         self.partitions().map(extent).collect()
     }
@@ -100,7 +100,7 @@ impl Leaders {
             .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.clone(), it.partition)))
     }
 
-    async fn offsets(
+    pub async fn offsets(
         &self,
         spec: OffsetSpec,
         isolation: Isolation,
@@ -114,7 +114,7 @@ impl Leaders {
             let listed = listed.map_err(|error| match error {
                 // The client's own metadata is older than the description.
                 ClientError::UnknownPartition { .. } => step.retried(error),
-                error => step.failed(error),
+                error => step.failed_for(&key.0, error),
             })?;
             offsets.extend(listed.offset.map(|offset| (key, offset)));
         }
@@ -173,14 +173,14 @@ impl Leaders {
         for response in pending {
             let response = response.wait(self.client.config().request_timeout + wait).await;
             let response = response.map_err(|error| step.failed(error.into()))?;
-            self.check("the fetch".to_owned(), response.error_code)?;
+            self.check(None, response.error_code)?;
             for topic in response.responses {
                 let name = self.name_of(&topic.topic, topic.topic_id);
                 let name = name.ok_or(MirrorError::UnrequestedTopic)?;
                 for data in topic.partitions {
                     let partition = (name.clone(), data.partition_index);
                     if data.error_code != 0 {
-                        self.check(named(&partition), data.error_code)?;
+                        self.check(Some(&partition), data.error_code)?;
                     }
                     let aborted = data.aborted_transactions.iter().flatten();
                     let aborted = aborted.map(|it| (it.first_offset, it.producer_id)).collect();
@@ -192,7 +192,8 @@ impl Leaders {
         Ok(fetched)
     }
 
-    fn check(&self, subject: String, code: i16) -> Result<(), MirrorError> {
+    fn check(&self, partition: Option<&Partition>, code: i16) -> Result<(), MirrorError> {
+        let subject = partition.map_or_else(|| "the fetch".to_owned(), named);
         let step = Step::Fetch(self.side);
         match ErrorCode::from_wire(code).ok() {
             Ok(()) => Ok(()),
@@ -200,7 +201,10 @@ impl Leaders {
             Err(code @ ErrorCode::OffsetOutOfRange) => {
                 Err(step.retried(refused(subject, code, None)))
             }
-            Err(code) => Err(step.failed(refused(subject, code, None))),
+            Err(code) => Err(match partition {
+                Some((topic, _)) => step.failed_for(topic, refused(subject, code, None)),
+                None => step.failed(refused(subject, code, None)),
+            }),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A cluster as the source or the target of a mirror.
 
+mod configs;
 mod groups;
 mod leaders;
 mod reader;
@@ -8,7 +9,7 @@ mod state;
 mod topics;
 mod writer;
 
-pub use groups::{GroupRefusal, RefusedGroups, commit_groups};
+pub use groups::{GroupRefusal, RefusedGroups};
 pub use reader::Reader;
 pub use state::{StateFault, state_topic};
 pub use writer::Writer;

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use klog_base::TopicName;
-use klog_client::{Client, ConfigSource, Isolation};
+use klog_base::{Millis, TopicName};
+use klog_client::{Client, ConfigSource, Isolation, OffsetSpec};
 
+use super::groups::read_groups;
 use super::leaders::Leaders;
 use super::topics::configs_of;
 use crate::batches::committed;
 use crate::error::{MirrorError, Step, failed, is_denied};
 use crate::job::{MirrorNote, OnNote, Side};
-use crate::topic::{Groups, Piece, Positions, Topic, bytes_per_partition, in_turn};
+use crate::topic::{CARRIED, Groups, Piece, Positions, Topic, bytes_per_partition, in_turn};
 
 pub struct Reader {
     leaders: Leaders,
@@ -56,12 +57,17 @@ impl Reader {
                 let own = entries.iter().filter(is_copied);
                 own.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect()
             });
+            let inherited = configs.into_iter().flatten();
+            let inherited = inherited.filter(|it| CARRIED.contains(&&*it.name) && !is_copied(it));
+            let inherited =
+                inherited.filter_map(|it| Some((it.name.clone(), it.value.clone()?))).collect();
             let all = extents.range((name.clone(), 0)..=(name.clone(), i32::MAX));
             topics.push(Topic {
                 name: name.clone(),
                 id: described.id,
                 replication_factor: described.partitions.first().map_or(1, |it| it.replicas.len()),
                 configs: own,
+                inherited,
                 may_be_compacted: policy.is_none_or(|policy| policy.contains("compact")),
                 partitions: all.map(|(_, extent)| *extent).collect(),
             });
@@ -69,21 +75,25 @@ impl Reader {
         Ok(topics)
     }
 
-    /// The committed offsets of all groups that the client may describe.
-    pub async fn groups(&self, on_note: &OnNote) -> Result<Groups, MirrorError> {
-        let (admin, side) = (&self.leaders.admin, self.leaders.side);
-        let failed = failed(Step::ReadGroups(side));
-        let listed = admin.list_groups(&[], &[]).await.map_err(&failed)?;
-        // Share groups have no committed offsets.
-        let listed = listed.into_iter().filter(|group| group.protocol_type != "share");
-        let names: Vec<String> = listed.map(|group| group.group).collect();
+    pub async fn hides_topics(&self) -> bool {
+        self.leaders.admin.sees_all_topics().await.is_ok_and(|sees_all| !sees_all)
+    }
+
+    /// The first offset at or after `time`, in the partitions that have one.
+    pub async fn offsets_at(&self, time: Millis) -> Result<Positions, MirrorError> {
+        self.leaders.offsets(OffsetSpec::At(time), Isolation::ReadCommitted).await
+    }
+
+    /// The offsets of all groups that the client may describe. Adds the others that it knows to `hidden`.
+    pub async fn groups(&self, hidden: &mut Vec<String>) -> Result<Groups, MirrorError> {
+        let failed = failed(Step::ReadGroups(self.leaders.side));
+        let listed = self.leaders.admin.list_groups(&[], &[]).await.map_err(&failed)?;
+        let kinds = listed.into_iter().map(|it| (it.group, it.protocol_type == "share"));
         let mut groups = Groups::new();
-        for (group, offsets) in admin.list_group_offsets(&names, false).await {
-            match offsets {
-                Err(error) if is_denied(&error) => {
-                    on_note(MirrorNote::OffsetsDenied { group, side });
-                }
-                offsets => drop(groups.insert(group, offsets.map_err(&failed)?)),
+        for (id, group) in read_groups(&self.leaders.admin, kinds.collect()).await {
+            match group {
+                Err(error) if is_denied(&error) => hidden.push(id),
+                group => drop(groups.insert(id, group.map_err(&failed)?)),
             }
         }
         Ok(groups)

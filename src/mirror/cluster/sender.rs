@@ -167,7 +167,7 @@ fn refusal(partition: &Partition, code: ErrorCode, message: Option<&str>) -> Mir
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
             MirrorError::BatchTooLarge { topic: partition.0.clone(), source: Box::new(error) }
         }
-        _ => Step::Produce.failed(error),
+        _ => Step::Produce.failed_for(&partition.0, error),
     }
 }
 

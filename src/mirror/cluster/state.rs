@@ -1,8 +1,9 @@
 //! The state of a mirror in a compacted topic of the target cluster.
 //!
 //! The key `TOPIC` has a [`Link`], and the key `TOPIC/PARTITION/NUMBER` a [`Chunk`] of the
-//! partition's offset map, both as JSON. Each change is a transaction: it is atomic, and a mirror
-//! that starts fences an earlier one.
+//! partition's offset map. `TOPIC/PARTITION/group/ID` has the last offsets that the mirror has
+//! committed for a group. All values are JSON. Each change is a transaction: it is atomic, and a
+//! mirror that starts fences an earlier one.
 
 use std::collections::BTreeMap;
 use std::num::ParseIntError;
@@ -23,7 +24,7 @@ use crate::batches::{committed, decode};
 use crate::error::{MirrorError, Transient};
 use crate::job::Side;
 use crate::offset_map::{Chunk, OffsetMap};
-use crate::sides::Access;
+use crate::target::Access;
 use crate::topic::{Partition, ROUND_BYTES};
 
 /// Ties a topic of the target to one of the source.
@@ -33,6 +34,9 @@ pub struct Link {
     pub target_id: String,
     /// The producer id of all batches that the mirror writes to the topic.
     pub producer_id: i64,
+    /// The topic's own configs that the mirror has replaced, and has yet to restore.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub replaced: BTreeMap<String, Option<String>>,
 }
 
 /// A key of the state with its new value; `None` removes the key.
@@ -45,6 +49,14 @@ pub fn link_entry(topic: &TopicName, link: &Link) -> Entry {
 pub fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> Entry {
     let value = chunk.map(|chunk| serde_json::to_vec(&chunk).expect("numbers fit JSON"));
     (format!("{}/{}/{number}", key.0, key.1), value)
+}
+
+/// The offsets that the mirror has committed, by group and partition.
+pub type Commits = BTreeMap<(String, Partition), Vec<i64>>;
+
+pub fn commit_entry(group: &str, key: &Partition, offsets: &[i64]) -> Entry {
+    let value = serde_json::to_vec(offsets).expect("numbers fit JSON");
+    (format!("{}/{}/group/{group}", key.0, key.1), Some(value))
 }
 
 /// The reason why a record of the state topic is not valid.
@@ -74,6 +86,7 @@ pub fn state_topic(mirror: &str) -> Result<TopicName, InvalidTopicName> {
 pub struct Stored {
     pub links: BTreeMap<TopicName, Link>,
     pub maps: BTreeMap<Partition, OffsetMap>,
+    pub commits: Commits,
 }
 
 pub struct State {
@@ -140,12 +153,12 @@ impl State {
 }
 
 async fn create(leaders: &Leaders, topic: &TopicName) -> Result<(), MirrorError> {
-    let (default, brokers) = topics::replication(leaders, topic).await?;
+    let defaults = topics::Defaults::of(leaders, topic).await?;
     // Small segments keep the part short that is not compacted yet, which each start reads.
     let configs = [("cleanup.policy", "compact"), ("segment.bytes", "8388608")];
     let new = NewTopic {
         partitions: Some(1),
-        replication_factor: i16::try_from(default.max(brokers.min(3))).ok(),
+        replication_factor: i16::try_from(defaults.replicas_for(3)).ok(),
         configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
         ..NewTopic::new(topic.clone())
     };
@@ -174,6 +187,7 @@ fn failure(error: TransactionError) -> MirrorError {
 fn with_rights(error: MirrorError, mirror: &str) -> MirrorError {
     let code = match &error {
         MirrorError::Request { source: cause, .. }
+        | MirrorError::TopicRefused { source: cause, .. }
         | MirrorError::Transient(Transient::Request { cause, .. }) => cause.code(),
         MirrorError::StateNotStored(cause)
         | MirrorError::Transient(Transient::StateNotStored { cause }) => cause.code(),
@@ -197,7 +211,7 @@ async fn read(leaders: &Leaders, access: Access) -> Result<Stored, MirrorError> 
     if access == Access::Write && extent.end < extent.high_watermark {
         return Err(Transient::OpenTransaction { partition: key }.into());
     }
-    let (mut links, mut chunks) = (BTreeMap::new(), BTreeMap::new());
+    let (mut stored, mut chunks) = (Stored::default(), BTreeMap::new());
     let mut position = extent.start;
     while position < extent.end {
         let (from, wait) = ([(&key, &position)].into_iter(), Duration::from_millis(200));
@@ -206,7 +220,7 @@ async fn read(leaders: &Leaders, access: Access) -> Result<Stored, MirrorError> 
             for batch in &batches {
                 for record in decode(batch)? {
                     let offset = record.offset;
-                    replay(record, &mut links, &mut chunks).map_err(|source| {
+                    replay(record, &mut stored, &mut chunks).map_err(|source| {
                         MirrorError::InvalidState { partition: key.clone(), offset, source }
                     })?;
                 }
@@ -214,25 +228,24 @@ async fn read(leaders: &Leaders, access: Access) -> Result<Stored, MirrorError> 
             position = next;
         }
     }
-    let mut maps = BTreeMap::new();
     for (partition, chunks) in chunks.into_iter().filter(|(_, chunks)| !chunks.is_empty()) {
         let Some(map) = OffsetMap::from_chunks(chunks.into_values().collect()) else {
             return Err(MirrorError::IncompleteState { topic: key.0, partition });
         };
-        maps.insert(partition, map);
+        stored.maps.insert(partition, map);
     }
-    Ok(Stored { links, maps })
+    Ok(stored)
 }
 
 fn replay(
     record: Record,
-    links: &mut BTreeMap<TopicName, Link>,
+    stored: &mut Stored,
     chunks: &mut BTreeMap<Partition, BTreeMap<u64, Chunk>>,
 ) -> Result<(), StateFault> {
     let key = record.key.ok_or(StateFault::NoKey)?;
-    match (&str::from_utf8(&key)?.split('/').collect::<Vec<_>>()[..], record.value) {
+    match (&str::from_utf8(&key)?.splitn(4, '/').collect::<Vec<_>>()[..], record.value) {
         ([topic], Some(value)) => {
-            links.insert(TopicName::new(topic)?, serde_json::from_slice(&value)?);
+            stored.links.insert(TopicName::new(topic)?, serde_json::from_slice(&value)?);
         }
         ([topic, partition, number], value) => {
             let chunks = chunks.entry((TopicName::new(topic)?, partition.parse()?)).or_default();
@@ -240,6 +253,10 @@ fn replay(
                 Some(value) => chunks.insert(number.parse()?, serde_json::from_slice(&value)?),
                 None => chunks.remove(&number.parse()?),
             };
+        }
+        ([topic, partition, "group", group], Some(value)) => {
+            let key = ((*group).to_owned(), (TopicName::new(topic)?, partition.parse()?));
+            stored.commits.insert(key, serde_json::from_slice(&value)?);
         }
         _ => return Err(StateFault::UnknownKey),
     }

@@ -45,13 +45,19 @@ pub async fn create_missing(
     let too_few = topics.iter().filter(|it| existing(it).is_some_and(|n| n < it.partitions.len()));
     let totals: Vec<_> = too_few.map(|topic| (topic.name.clone(), count(topic))).collect();
     if let Some(first) = missing.first() {
-        let (default, brokers) = replication(leaders, &first.name).await?;
+        let defaults = Defaults::of(leaders, &first.name).await?;
         let new = |topic: &&Topic| {
-            let factor = default.max(topic.replication_factor.min(brokers));
+            let factor = defaults.replicas_for(topic.replication_factor);
+            if defaults.replicas.is_none() && defaults.brokers > 1 {
+                on_note(MirrorNote::ReplicasGuessed {
+                    topic: topic.name.clone(),
+                    replicas: factor,
+                });
+            }
             NewTopic {
                 partitions: Some(count(topic)),
                 replication_factor: i16::try_from(factor).ok(),
-                configs: portable_configs(topic, factor, on_note),
+                configs: portable_configs(topic, (factor, &defaults.configs), on_note),
                 ..NewTopic::new(topic.name.clone())
             }
         };
@@ -65,32 +71,42 @@ pub async fn create_missing(
         for (name, added) in added.map_err(failed(Step::AddPartitions))? {
             added.map_err(|error| match error.code() {
                 Some(ErrorCode::InvalidPartitions) => Step::AddPartitions.retried(error),
-                _ => Step::AddPartitionsTo(name).failed(error),
+                _ => Step::AddPartitionsTo(name.clone()).failed_for(&name, error),
             })?;
         }
     }
     Ok(!missing.is_empty() || !totals.is_empty())
 }
 
-/// The default replication factor of the cluster, and the number of its brokers. `name` is a topic
-/// that the client may create.
-pub async fn replication(
-    leaders: &Leaders,
-    name: &TopicName,
-) -> Result<(usize, usize), MirrorError> {
-    let failed = failed(Step::DescribeTarget);
-    let brokers = leaders.admin.describe_cluster().await.map_err(&failed)?.brokers.len();
-    let tried = leaders.admin.create_topics(&[NewTopic::new(name.clone())], true).await;
-    let default = match tried.map_err(&failed)?.pop().map(|(_, created)| created) {
-        Some(Ok(created)) => usize::try_from(created.replication_factor).unwrap_or(1),
-        // Fewer replicas than the default would outlast the outage of a broker.
-        Some(Err(error)) if error.code() == Some(ErrorCode::InvalidReplicationFactor) => {
-            return Err(Step::CreateTopic(name.clone()).retried(error));
-        }
-        // The real request reports other causes.
-        Some(Err(_)) | None => 1,
-    };
-    Ok((default, brokers))
+/// The settings of a new topic on the target. A user without describe-configs sees none.
+pub struct Defaults {
+    replicas: Option<usize>,
+    configs: BTreeMap<String, String>,
+    brokers: usize,
+}
+
+impl Defaults {
+    /// `name` is a topic that the client may create.
+    pub async fn of(leaders: &Leaders, name: &TopicName) -> Result<Defaults, MirrorError> {
+        let failed = failed(Step::DescribeTarget);
+        let brokers = leaders.admin.describe_cluster().await.map_err(&failed)?.brokers.len();
+        let (replicas, configs) = match leaders.admin.new_topic_defaults(name).await {
+            Ok(defaults) => defaults,
+            // Fewer replicas than the default would outlast the outage of a broker.
+            Err(error) if error.code() == Some(ErrorCode::InvalidReplicationFactor) => {
+                return Err(Step::CreateTopic(name.clone()).retried(error));
+            }
+            // The real request reports other causes.
+            Err(error) if !error.retriable() => (None, BTreeMap::new()),
+            Err(error) => return Err(failed(error)),
+        };
+        Ok(Defaults { replicas, configs, brokers })
+    }
+
+    /// The `wanted` replicas as far as there are brokers, and at least the default, or else three.
+    pub fn replicas_for(&self, wanted: usize) -> usize {
+        self.replicas.unwrap_or(self.brokers.min(3)).max(wanted.min(self.brokers))
+    }
 }
 
 /// Fails if the controller has a topic that a broker did not know: its metadata may lag.
@@ -121,14 +137,15 @@ pub async fn create(leaders: &Leaders, topics: &[NewTopic]) -> Result<(), Mirror
 }
 
 /// The configs of the source without those that only make sense there, or that would refuse or
-/// change the timestamps of the records.
+/// change the timestamps of the records. Adds those in which the target's `defaults` differ.
 fn portable_configs(
     topic: &Topic,
-    replication_factor: usize,
+    (replication_factor, defaults): (usize, &BTreeMap<String, String>),
     on_note: &OnNote,
 ) -> Vec<(String, String)> {
     let stays_behind = |key: &str, value: &str| match key {
         "min.insync.replicas" => value.parse().is_ok_and(|least: usize| least > replication_factor),
+        "message.timestamp.after.max.ms" => !defaults.is_empty() && !defaults.contains_key(key),
         "message.timestamp.type" => value != "CreateTime",
         _ => {
             ["message.timestamp.", "message.format.", "message.downconversion.", "remote."]
@@ -142,6 +159,21 @@ fn portable_configs(
     if !left.is_empty() {
         let configs = left.iter().map(|(key, value)| format!("{key}={value}")).collect();
         on_note(MirrorNote::ConfigsLeftOut { topic: topic.name.clone(), configs });
+    }
+    let any_time = [
+        ("message.timestamp.type", "CreateTime"),
+        ("message.timestamp.before.max.ms", "9223372036854775807"),
+    ];
+    let inherited = topic.inherited.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    for (key, value) in inherited.chain(any_time) {
+        let differs = match defaults.get(key) {
+            Some(default) => default != value,
+            // Brokers before 3.6 refuse the limits of timestamps.
+            None => defaults.is_empty() && !key.starts_with("message.timestamp."),
+        };
+        if differs && configs.iter().all(|(set, _)| set != key) {
+            configs.push((key.to_owned(), value.to_owned()));
+        }
     }
     configs.order();
     configs

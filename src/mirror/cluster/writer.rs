@@ -12,33 +12,32 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klog_base::{ErrorCode, TopicId, TopicName};
-use klog_client::{Admin, Client, Isolation};
+use klog_client::{Client, Isolation};
 use klog_record::BatchHeader;
 use klog_wire::init_producer_id::InitProducerIdRequest;
 
+use super::configs::Limits;
 use super::leaders::Leaders;
 use super::sender::{self, Outgoing, Sender, sequence_at};
-use super::state::{Entry, Link, State, Stored, chunk_entry, link_entry};
-use super::topics::{configs_of, create_missing, require_absent};
-use crate::batches::repack;
+use super::state::{Commits, Entry, Link, State, Stored, chunk_entry, link_entry};
+use super::topics::{create_missing, require_absent};
+use crate::batches::{MERGED_BYTES, repack};
 use crate::error::{MirrorError, Step, Transient, failed, refused};
-use crate::job::{OnNote, Side};
+use crate::job::{MirrorJob, Side};
 use crate::offset_map::OffsetMap;
-use crate::sides::Access;
-use crate::topic::{Extent, Partition, Piece, Positions, Topic};
-
-/// The size of merged batches, unless the topic's limit is lower.
-const MERGED_BYTES: usize = 256 << 10;
+use crate::target::Access;
+use crate::topic::{Extent, Partition, Piece, Positions, Topic, now_ms};
 
 pub struct Writer {
-    leaders: Leaders,
+    pub(super) leaders: Leaders,
     access: Access,
-    state: State,
-    links: BTreeMap<TopicName, Link>,
+    pub(super) state: State,
+    pub(super) links: BTreeMap<TopicName, Link>,
     maps: BTreeMap<Partition, OffsetMap>,
     /// Partitions whose end was found to be the mirror's, since the target was opened.
     checked: BTreeSet<Partition>,
-    merged_bytes: BTreeMap<TopicName, usize>,
+    pub(super) commits: Commits,
+    pub(super) limits: BTreeMap<TopicName, Limits>,
     /// Batches whose offsets are stored, and that are not sent yet.
     planned: Vec<Outgoing>,
     sender: Sender,
@@ -50,7 +49,7 @@ impl Writer {
         mirror: &str,
         access: Access,
     ) -> Result<Writer, MirrorError> {
-        let (state, Stored { links, maps }) = State::open(client, mirror, access).await?;
+        let (state, Stored { links, maps, commits }) = State::open(client, mirror, access).await?;
         Ok(Writer {
             leaders: Leaders::new(client, Side::Target),
             access,
@@ -58,14 +57,11 @@ impl Writer {
             links,
             maps,
             checked: BTreeSet::new(),
-            merged_bytes: BTreeMap::new(),
+            commits,
+            limits: BTreeMap::new(),
             planned: Vec::new(),
             sender: Sender::default(),
         })
-    }
-
-    pub fn admin(&self) -> &Admin {
-        &self.leaders.admin
     }
 
     pub fn topic_ids(&self) -> impl Iterator<Item = (TopicName, TopicId)> {
@@ -104,9 +100,9 @@ impl Writer {
     pub async fn prepare(
         &mut self,
         topics: &[Topic],
-        on_note: &OnNote,
+        job: &MirrorJob,
     ) -> Result<Positions, MirrorError> {
-        let names = names(topics);
+        let (names, on_note) = (names(topics), &*job.on_note);
         self.leaders.refresh(&names).await?;
         // A topic with other records must not even get more partitions.
         let mut extents = self.leaders.extents().await?;
@@ -115,7 +111,7 @@ impl Writer {
             self.leaders.refresh(&names).await?;
             extents = self.leaders.extents().await?;
         }
-        self.read_configs().await?;
+        self.read_configs(topics, job).await?;
         let (mut entries, mut unchecked) = (Vec::new(), Vec::new());
         for topic in topics {
             self.check_topic(topic, &extents)?;
@@ -134,7 +130,7 @@ impl Writer {
                     return Err(foreign(&key));
                 }
                 let map = self.maps.entry(key.clone());
-                let map = map.or_insert_with(|| OffsetMap::new(source.start, end));
+                let map = map.or_insert_with(|| OffsetMap::new(source.from, end));
                 map.forget_before(extent.start);
                 if !self.checked.contains(&key) {
                     unchecked.push((key, extent));
@@ -195,7 +191,12 @@ impl Writer {
             Access::Write => self.new_producer_id().await?,
             Access::Inspect => -1,
         };
-        let link = Link { source_id: topic.id.to_string(), target_id, producer_id };
+        let link = Link {
+            source_id: topic.id.to_string(),
+            target_id,
+            producer_id,
+            replaced: BTreeMap::new(),
+        };
         entries.push(link_entry(name, &link));
         self.links.insert(name.clone(), link);
         Ok(())
@@ -216,20 +217,6 @@ impl Writer {
             Ok(response.producer_id)
         };
         asked.await.map_err(failed(Step::InitProducerId))
-    }
-
-    async fn read_configs(&mut self) -> Result<(), MirrorError> {
-        for (name, entries) in configs_of(&self.leaders).await? {
-            let value = |key: &str| entries.iter().find(|it| it.name == key)?.value.as_deref();
-            if value("message.timestamp.type") == Some("LogAppendTime") {
-                return Err(MirrorError::LogAppendTime { topic: name });
-            }
-            // Half of the limit leaves room for records that grow when they are compressed.
-            let limit = value("max.message.bytes").and_then(|it| it.parse::<usize>().ok());
-            self.merged_bytes
-                .insert(name, limit.map_or(MERGED_BYTES, |it| MERGED_BYTES.min(it / 2)));
-        }
-        Ok(())
     }
 
     /// Cuts the maps at the ends of their partitions, if the mirror has written these ends.
@@ -314,7 +301,14 @@ impl Writer {
                 return Err(MirrorError::NotPrepared { partition });
             };
             let (offset, producer_id) = (map.target_end(), link.producer_id);
-            let limit = self.merged_bytes.get(&partition.0).copied().unwrap_or(MERGED_BYTES);
+            let limits = self.limits.get(&partition.0);
+            if let Some(retention_ms) = limits.and_then(|it| it.retention_ms) {
+                let expired = 0..now_ms().saturating_sub(retention_ms);
+                if batches.iter().any(|batch| expired.contains(&batch.header().max_timestamp)) {
+                    return Err(MirrorError::WouldExpire { topic: partition.0, retention_ms });
+                }
+            }
+            let limit = limits.map_or(usize::MAX, |it| it.batch_bytes);
             let batches = repack(batches, limit, |first, count| map.push(first, count)).map_err(
                 |source| MirrorError::Unreadable {
                     partition: partition.clone(),

@@ -31,11 +31,23 @@ pub enum FolderError {
     #[error(transparent)]
     TopicName(#[from] InvalidTopicName),
     #[error("{} has {found} bytes, but {FILE} counts {wanted}", path.display())]
-    ShortSegment { path: PathBuf, found: u64, wanted: u64 },
+    ShortSegment { topic: TopicName, path: PathBuf, found: u64, wanted: u64 },
     #[error("cannot read {}", path.display())]
-    UnreadableSegment { path: PathBuf, source: SegmentFault },
+    UnreadableSegment { topic: TopicName, path: PathBuf, source: SegmentFault },
     #[error("{} is not prepared", named(partition))]
     NotPrepared { partition: Partition },
+}
+
+impl FolderError {
+    /// The topic, if the failure concerns no other one.
+    pub(crate) fn topic(&self) -> Option<&TopicName> {
+        match self {
+            FolderError::SourceRecreated { topic }
+            | FolderError::ShortSegment { topic, .. }
+            | FolderError::UnreadableSegment { topic, .. } => Some(topic),
+            _ => None,
+        }
+    }
 }
 
 /// Makes a [`FolderError::Io`]. `action` is a verb, such as `read`.

@@ -1,6 +1,6 @@
 //! `mirror.json`: the topics, segments and groups of a folder. Replacing it commits a change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -24,6 +24,8 @@ pub struct Manifest {
     pub topics: BTreeMap<String, StoredTopic>,
     /// Offsets by group, topic and partition.
     pub groups: BTreeMap<String, BTreeMap<String, BTreeMap<i32, StoredOffset>>>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub share_groups: BTreeSet<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -33,6 +35,9 @@ pub struct StoredTopic {
     pub replication_factor: usize,
     /// `None` if the mirror was not allowed to read them.
     pub configs: Option<BTreeMap<String, String>>,
+    /// The retention and the limits that the topic had from the defaults of its brokers.
+    #[serde(default)]
+    pub inherited: BTreeMap<String, String>,
     pub partitions: Vec<StoredPartition>,
 }
 
@@ -66,7 +71,8 @@ pub fn segment_path(folder: &Path, partition: &Partition, base_offset: i64) -> P
 
 impl Manifest {
     pub fn new(cluster_id: String) -> Manifest {
-        Manifest { format: FORMAT, cluster_id, topics: BTreeMap::new(), groups: BTreeMap::new() }
+        let (topics, groups, share_groups) = Default::default();
+        Manifest { format: FORMAT, cluster_id, topics, groups, share_groups }
     }
 
     /// `None` if the folder has no manifest.
@@ -132,10 +138,13 @@ impl Manifest {
     pub fn check_segments(&self, folder: &Path, partition: &Partition) -> Result<(), FolderError> {
         for segment in self.partition(partition).iter().flat_map(|it| &it.segments) {
             let path = segment_path(folder, partition, segment.base_offset);
-            let found = fs::metadata(&path);
-            let found = found.map_err(cannot("read", &path))?.len();
+            let (topic, wanted) = (partition.0.clone(), segment.bytes);
+            let found = match fs::metadata(&path) {
+                Err(error) if error.kind() == ErrorKind::NotFound => 0,
+                found => found.map_err(cannot("read", &path))?.len(),
+            };
             if found < segment.bytes {
-                return Err(FolderError::ShortSegment { path, found, wanted: segment.bytes });
+                return Err(FolderError::ShortSegment { topic, path, found, wanted });
             }
         }
         Ok(())

@@ -2,18 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io::{BufReader, ErrorKind, Read, Seek as _, SeekFrom};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use klog_base::{TopicId, TopicName};
+use klog_base::{Millis, TopicId, TopicName};
 use klog_client::CommittedOffset;
 use klog_record::{Batch, BatchHeader, HEADER_LEN};
 
 use super::error::{FolderError, SegmentFault};
 use super::manifest::{Manifest, Segment, segment_path};
-use crate::batches::committed;
+use crate::batches::{committed, decode};
+use crate::error::MirrorError;
 use crate::topic::{
-    Extent, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition, in_turn,
+    Extent, Group, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition,
+    in_turn,
 };
 
 /// Where a read has ended.
@@ -23,6 +26,8 @@ struct Bookmark {
     /// An index of the partition's segments.
     segment: usize,
     byte: u64,
+    /// The offset after the last batch that was read, also if that was skipped.
+    floor: i64,
 }
 
 pub struct Reader {
@@ -30,6 +35,8 @@ pub struct Reader {
     manifest: Manifest,
     bookmarks: BTreeMap<Partition, Bookmark>,
     round: usize,
+    /// Whether damaged and missing batches only cause a warning.
+    pub skips_damage: bool,
 }
 
 fn manifest_of(folder: &Path) -> Result<Manifest, FolderError> {
@@ -39,7 +46,13 @@ fn manifest_of(folder: &Path) -> Result<Manifest, FolderError> {
 impl Reader {
     pub fn open(folder: &Path) -> Result<Reader, FolderError> {
         let manifest = manifest_of(folder)?;
-        Ok(Reader { folder: folder.to_owned(), manifest, bookmarks: BTreeMap::new(), round: 0 })
+        Ok(Reader {
+            folder: folder.to_owned(),
+            manifest,
+            bookmarks: BTreeMap::new(),
+            round: 0,
+            skips_damage: false,
+        })
     }
 
     pub fn cluster_id(&self) -> String {
@@ -59,20 +72,21 @@ impl Reader {
                 id: TopicId::parse(&stored.id).unwrap_or_default(),
                 replication_factor: stored.replication_factor,
                 configs: stored.configs.clone(),
+                inherited: stored.inherited.clone(),
                 // Nothing removes records from a folder.
                 may_be_compacted: false,
-                partitions: partitions
-                    .map(|it| Extent { start: it.start, end: it.end, high_watermark: it.end })
-                    .collect(),
+                partitions: partitions.map(|it| Extent::new(it.start, it.end, it.end)).collect(),
             };
             topic
                 .extents()
+                .filter(|_| !self.skips_damage)
                 .try_for_each(|(key, _)| self.manifest.check_segments(&self.folder, &key))?;
             topics.push(topic);
         }
         let mut groups = Groups::new();
         for (group, of_topics) in &self.manifest.groups {
-            let offsets = groups.entry(group.clone()).or_default();
+            let Group { is_share, offsets } = groups.entry(group.clone()).or_default();
+            *is_share = self.manifest.share_groups.contains(group);
             for (topic, partitions) in of_topics {
                 for (number, stored) in partitions {
                     let metadata = stored.metadata.clone();
@@ -83,6 +97,33 @@ impl Reader {
             }
         }
         Ok((topics, groups))
+    }
+
+    /// The first offset at or after `time`, in the partitions that have one.
+    pub fn offsets_at(
+        &mut self,
+        time: Millis,
+        partitions: &[(Partition, Extent)],
+    ) -> Result<Positions, MirrorError> {
+        let mut found = Positions::new();
+        for (key, extent) in partitions {
+            let mut position = extent.start;
+            while let Some(piece) = self.read_one(key, position, ROUND_BYTES)? {
+                if let Some(batch) =
+                    piece.batches.iter().find(|it| it.header().max_timestamp >= time.0)
+                {
+                    let first =
+                        decode(batch)?.into_iter().find(|record| record.timestamp >= time.0);
+                    found.insert(
+                        key.clone(),
+                        first.map_or(batch.header().base_offset, |it| it.offset),
+                    );
+                    break;
+                }
+                position = piece.next;
+            }
+        }
+        Ok(found)
     }
 
     pub fn read(&mut self, from: &Positions) -> Result<Vec<Piece>, FolderError> {
@@ -114,15 +155,23 @@ impl Reader {
         let known = self.bookmarks.get(key).filter(|mark| mark.offset == position).copied();
         let mut mark = known.unwrap_or_else(|| {
             let behind = stored.segments.partition_point(|it| it.base_offset <= position);
-            Bookmark { offset: position, segment: behind.saturating_sub(1), byte: 0 }
+            Bookmark { offset: position, segment: behind.saturating_sub(1), byte: 0, floor: 0 }
         });
         let mut batches = Vec::new();
         while batches.is_empty() {
             match stored.segments.get(mark.segment) {
                 Some(segment) if mark.byte < segment.bytes => {
                     let path = segment_path(&self.folder, key, segment.base_offset);
-                    batches = read_batches(&path, *segment, stored.end, &mut mark, most)
-                        .map_err(|source| FolderError::UnreadableSegment { path, source })?;
+                    let mut read = read_batches(&path, *segment, stored.end, &mut mark, most);
+                    if read.is_err() && self.skips_damage {
+                        read = salvage(&path, *segment, stored.end, &mut mark);
+                    }
+                    let topic = key.0.clone();
+                    batches = read.map_err(|source| FolderError::UnreadableSegment {
+                        topic,
+                        path,
+                        source,
+                    })?;
                 }
                 Some(_) if mark.segment + 1 < stored.segments.len() => {
                     (mark.segment, mark.byte) = (mark.segment + 1, 0);
@@ -157,7 +206,7 @@ fn read_batches(
     let mut bytes = vec![0; most.max(first).min(left)];
     file.read_exact_at(&mut bytes, start)?;
     // No checksum covers offsets and lengths, and a wrong one would drop records silently.
-    let mut next = if start == 0 { segment.base_offset } else { 0 };
+    let mut next = if start == 0 { segment.base_offset } else { mark.floor };
     let mut whole = 0;
     while whole < bytes.len() && (whole + HEADER_LEN <= bytes.len() || bytes.len() == left) {
         let header =
@@ -174,7 +223,54 @@ fn read_batches(
         (whole, next) = (behind, header.last_offset() + 1);
     }
     bytes.truncate(whole);
-    let (batches, next) = committed(bytes.into(), mark.offset, Vec::new())?;
-    (mark.offset, mark.byte) = (next, start + whole as u64);
+    let (batches, offset) = committed(bytes.into(), mark.offset, Vec::new())?;
+    (mark.offset, mark.byte, mark.floor) = (offset, start + whole as u64, next);
+    Ok(batches)
+}
+
+/// Reads the first intact batch from the bookmark on, and warns of the bytes before it.
+fn salvage(
+    path: &Path,
+    segment: Segment,
+    end: i64,
+    mark: &mut Bookmark,
+) -> Result<Vec<Batch>, SegmentFault> {
+    if let Ok(batches) = read_batches(path, segment, end, mark, 0) {
+        return Ok(batches);
+    }
+    let (first, lost) = (mark.byte, mark.offset);
+    let mut bytes = match File::open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => None,
+        file => Some(BufReader::new(file?)),
+    };
+    if let Some(bytes) = &mut bytes {
+        bytes.seek(SeekFrom::Start(first))?;
+    }
+    // The window holds the header that would begin at `mark.byte`.
+    let (mut window, mut batches) = (Vec::new(), Vec::new());
+    for byte in bytes.into_iter().flat_map(Read::bytes) {
+        window.push(byte?);
+        if window.len() < HEADER_LEN {
+            continue;
+        }
+        let is_header =
+            mark.byte > first && mark.byte < segment.bytes && BatchHeader::parse(&window).is_ok();
+        if is_header && let Ok(found) = read_batches(path, segment, end, mark, 0) {
+            batches = found;
+            break;
+        }
+        window.remove(0);
+        mark.byte += 1;
+    }
+    if window.len() < HEADER_LEN {
+        mark.byte = segment.bytes;
+    }
+    let last = batches
+        .first()
+        .map_or("the end of the file".to_owned(), |it| (it.header().base_offset - 1).to_string());
+    tracing::warn!(
+        "{} is damaged at byte {first}; skipped the offsets from {lost} to {last}",
+        path.display()
+    );
     Ok(batches)
 }

@@ -14,8 +14,8 @@ use super::manifest::{
     Manifest, NEXT_FILE, Segment, StoredOffset, StoredPartition, StoredTopic, segment_path,
 };
 use crate::batches::header_of;
-use crate::sides::Access;
-use crate::topic::{Groups, Partition, Piece, Positions, Topic, named};
+use crate::target::Access;
+use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic, named};
 
 /// Bounds the bytes that a reader skips when it starts in the middle.
 const SEGMENT_BYTES: u64 = 256 << 20;
@@ -92,11 +92,14 @@ impl Writer {
             id: topic.id.to_string(),
             replication_factor: 0,
             configs: None,
+            inherited: Default::default(),
             partitions: Vec::new(),
         });
-        let has_other_configs = topic.configs.is_some() && stored.configs != topic.configs;
+        let has_other_configs = topic.configs.is_some()
+            && (&stored.configs, &stored.inherited) != (&topic.configs, &topic.inherited);
         if has_other_configs {
             stored.configs.clone_from(&topic.configs);
+            stored.inherited.clone_from(&topic.inherited);
         }
         let new = topic.partitions.get(stored.partitions.len()..).unwrap_or_default();
         if has_other_configs
@@ -107,7 +110,7 @@ impl Writer {
         }
         stored.replication_factor = topic.replication_factor;
         let empty = |start| StoredPartition { start, end: start, segments: Vec::new() };
-        stored.partitions.extend(new.iter().map(|extent| empty(extent.start)));
+        stored.partitions.extend(new.iter().map(|extent| empty(extent.from)));
     }
 
     /// Removes what an interrupted run has written behind the manifest.
@@ -161,7 +164,11 @@ impl Writer {
     }
 
     pub fn store_groups(&mut self, groups: &Groups) -> Result<(), FolderError> {
-        for (group, offsets) in groups {
+        for (group, Group { is_share, offsets }) in groups {
+            let shares = &mut self.manifest.share_groups;
+            if if *is_share { shares.insert(group.clone()) } else { shares.remove(group) } {
+                self.changed.get_or_insert_with(Instant::now);
+            }
             let topics = self.manifest.groups.entry(group.clone()).or_default();
             for ((topic, number), committed) in offsets {
                 let new =

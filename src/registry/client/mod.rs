@@ -116,6 +116,11 @@ impl RegistryClient {
         self.http.get(&format!("/schemas/{kind}/{id}")).await
     }
 
+    /// The subjects that have the schema with this id, also deleted ones.
+    pub async fn subjects_of(&self, id: i32) -> Result<Vec<String>> {
+        self.http.list(&format!("/schemas/ids/{id}/subjects?deleted=true")).await
+    }
+
     /// The schemas behind references of `subject`, also those that they refer to.
     pub async fn imports(&self, subject: &str, references: &[Reference]) -> Result<Vec<Import>> {
         let mut fetched: HashMap<(String, i32), Definition> = HashMap::new();
@@ -229,6 +234,12 @@ impl RegistryClient {
     pub async fn set_mode(&self, subject: Option<&str>, mode: Mode, force: bool) -> Result<()> {
         let path = format!("{}?force={force}", setting("mode", subject));
         self.http.call::<Value>(Method::PUT, &path, Some(json!({ "mode": mode }))).await.map(drop)
+    }
+
+    /// Lets a subject follow the mode of the registry again.
+    pub async fn clear_mode(&self, subject: &str) -> Result<()> {
+        let path = setting("mode", Some(subject));
+        optional(self.http.call::<Value>(Method::DELETE, &path, None).await).map(drop)
     }
 
     /// Lets a subject follow the mode and the config of the registry again.

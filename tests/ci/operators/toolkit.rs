@@ -44,7 +44,7 @@ fn doctor_finds_two_voters_with_one_address() {
         nodes.start(node, &format!("{} {own}", nodes.as_kafka(node)));
     }
     // Node 1 refuses to describe the configs of node 2.
-    let checks = ["duplicate-address", "even-voters", "not-checked"];
+    let checks = ["duplicate-address", "even-voters", "not-checked", "too-few-brokers"];
     let findings = User::at(nodes.at(1)).with("--timeout 5s").until_found(&checks);
     assert!(field(&findings, "duplicate-address", "problem").contains("nodes 1,2"));
     User::paste(&findings);

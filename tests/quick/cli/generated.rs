@@ -23,7 +23,7 @@ fn listed(help: &str) -> Vec<String> {
 /// Every page, as the words after `klog man`.
 fn pages() -> Vec<Vec<String>> {
     let mut pages = vec![Vec::new()];
-    for command in listed(&printed(&["--help"])) {
+    for command in listed(&printed(&["help"])) {
         let subcommands = listed(&printed(&[&command, "--help"]));
         pages.push(vec![command.clone()]);
         pages.extend(subcommands.into_iter().map(|subcommand| vec![command.clone(), subcommand]));

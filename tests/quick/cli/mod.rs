@@ -8,6 +8,7 @@ mod consume_group;
 mod copy;
 mod doctor;
 mod dump_segment;
+mod exit_codes;
 mod forensics_page;
 mod generated;
 mod groups;

@@ -256,7 +256,7 @@ fn help_explains_commands_and_subcommands() {
         String::from_utf8(output).expect("it is UTF-8")
     };
     assert_eq!(help("help topics create"), help("topics create --help"));
-    assert_eq!(help("help"), help("--help"));
+    assert!(help("help").contains("simulate") && !help("--help").contains("simulate"));
     assert!(refused(&["help", "topics", "nope"]).contains("create, clone"));
 }
 

@@ -17,10 +17,12 @@ use crate::logging::{LogArgs, wants_progress};
 use crate::moves::resize;
 use crate::output::{Failures, count, note};
 use crate::survey::with_spinner;
-use crate::values::{duration, size, whole_name};
+use crate::values::{config_value, rate, size, whole_name};
 
 /// More problems than these are only counted.
 const SHOWN: usize = 20;
+/// Ends a loop of links.
+const MAX_DEPTH: usize = 8;
 
 /// Make topics, ACLs, quotas and the cluster's configs match files
 ///
@@ -44,7 +46,7 @@ Examples:
   klog apply cluster.yaml
   klog apply teams/*.yaml --prune --dry-run")]
 pub struct Args {
-    /// Files in YAML or JSON; - is stdin [default: stdin]
+    /// Files in YAML or JSON, or folders with such files; - is stdin [default: stdin]
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Also delete the topics, configs, ACLs and quotas that the files lack
@@ -52,6 +54,12 @@ pub struct Args {
     /// Only for the sections that the files have: without `acls`, all ACLs stay.
     #[arg(long)]
     prune: bool,
+    /// Neither change nor delete topics whose whole name matches this regular expression
+    #[arg(long, value_name = "PATTERN", value_parser = whole_name)]
+    exclude: Vec<regex::Regex>,
+    /// Throttle the copies of new replicas to this rate, in bytes per second
+    #[arg(long, value_name = "SIZE", value_parser = rate)]
+    throttle: Option<u64>,
     #[command(flatten)]
     destroy: Destroy,
     #[command(flatten)]
@@ -59,8 +67,9 @@ pub struct Args {
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    let parsers = ValueParsers { duration, size, whole_name };
-    let manifest = Manifest::read(&sources(&args.files)?, parsers).map_err(refusal)?;
+    let parsers = ValueParsers { config: config_value, size, whole_name };
+    let mut manifest = Manifest::read(&sources(&args.files)?, parsers).map_err(refusal)?;
+    manifest.exclude(args.exclude.clone());
     admin_args::run(log, apply(&args, &manifest, wants_progress(log)))
 }
 
@@ -90,8 +99,39 @@ fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
     };
     match files {
         [] => Ok(vec![source(Path::new("-"))?]),
-        files => files.iter().map(|path| source(path)).collect(),
+        given => {
+            let mut files = Vec::new();
+            for path in given {
+                let before = files.len();
+                collect(path, 0, &mut files)
+                    .with_context(|| format!("cannot read {}", path.display()))?;
+                anyhow::ensure!(
+                    files.len() > before,
+                    "{} has no YAML or JSON file",
+                    path.display()
+                );
+            }
+            files.iter().map(|path| source(path)).collect()
+        }
     }
+}
+
+/// Adds a file, or the files below a folder. A file that is left out would make `--prune` delete its
+/// topics, so links count too.
+fn collect(path: &Path, depth: usize, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+    if !path.is_dir() {
+        let ending = path.extension().map(|it| it.to_string_lossy().to_lowercase());
+        let is_read = depth == 0 || matches!(ending.as_deref(), Some("yaml" | "yml" | "json"));
+        files.extend(is_read.then(|| path.to_owned()));
+        return Ok(());
+    }
+    anyhow::ensure!(depth < MAX_DEPTH, "{} is nested too deeply", path.display());
+    let mut names = std::fs::read_dir(path)?
+        .map(|it| Ok(it?.file_name()))
+        .collect::<std::io::Result<Vec<_>>>()?;
+    names.retain(|name| !name.to_string_lossy().starts_with('.'));
+    names.order();
+    names.iter().try_for_each(|name| collect(&path.join(name), depth + 1, files))
 }
 
 async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow::Result<()> {
@@ -105,6 +145,9 @@ async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow
         return Err(refusal(plan.problems));
     }
     let dry_run = args.destroy.change.dry_run;
+    if !plan.steps.is_empty() {
+        note(format!("changes in cluster {}:", plan.cluster_id));
+    }
     lines::print(&plan.steps, dry_run, args.common.format)?;
     plan.skipped.iter().for_each(|skipped| note(format!("skipped {skipped}")));
     if plan.kept > 0 {
@@ -169,7 +212,10 @@ async fn take(admin: &Admin, args: &Args, work: Work<'_>) -> Vec<anyhow::Result<
         Work::Resize(topics) => {
             let mut results = Vec::new();
             for (topic, replicas) in topics {
-                results.push(resize(admin, topic, replicas, false, args.common.format).await);
+                results.push(
+                    resize(admin, topic, (replicas, args.throttle), false, args.common.format)
+                        .await,
+                );
             }
             results
         }
@@ -187,7 +233,7 @@ fn explain_apply(error: ApplyError) -> anyhow::Error {
 
 /// One error for all problems of the files.
 fn refusal(problems: Vec<Problem>) -> anyhow::Error {
-    let elsewhere = "`klog cluster configs --set` sets it";
+    let elsewhere = "`klog cluster configs -c` sets it";
     let with_hint = |Problem { place, text, config }| match config {
         None => (place, text),
         Some(UnmanagedConfig::Secret) => (place, format!("{text}; {elsewhere}")),

@@ -21,7 +21,7 @@ file. Some configs can only be set in the file.
 
 Examples:
   klog cluster configs --node 1
-  klog cluster configs --set log.retention.ms=86400000
+  klog cluster configs -c log.retention.ms=86400000
   klog cluster configs --node 2 --unset log.cleaner.threads --dry-run"
 )]
 pub struct Args {
@@ -32,7 +32,7 @@ pub struct Args {
     #[arg(long, requires = "node", conflicts_with_all = ["set", "unset"])]
     all: bool,
     /// Set a config; may be given more than once
-    #[arg(long, value_name = "KEY=VALUE", value_parser = values::key_value)]
+    #[arg(short = 'c', long = "config", alias = "set", value_name = "KEY=VALUE", value_parser = values::config)]
     set: Vec<(String, String)>,
     /// Remove a config that was set at run time; may be given more than once
     #[arg(long, value_name = "KEY")]
@@ -80,7 +80,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let unset = args.unset.iter().map(|key| (key.clone(), None));
     let changes: Vec<(String, Option<String>)> = set.chain(unset).collect();
     if changes.is_empty() && args.change.dry_run {
-        return Err(usage("nothing to change")).hint("--set KEY=VALUE or --unset KEY");
+        return Err(usage("nothing to change")).hint("-c KEY=VALUE or --unset KEY");
     }
     let admin = admin(&args.common).await?;
     args.set.iter().for_each(|(key, _)| warn_of_typo(key));

@@ -48,15 +48,25 @@ pub struct Args {
     /// Any number of members can read one partition. klog accepts a record after it has written it.
     /// -o counts only for a topic that the group has never read, and -e ends when the group has
     /// finished all records.
-    #[arg(long, conflicts_with_all = ["regex", "commit", "assignor", "static_id", "partition", "reset", "until", "isolation", "key_regex", "value_regex", "header_regex"])]
+    #[arg(long, conflicts_with_all = ["regex", "commit", "assignor", "static_id", "partition", "reset", "until", "key_regex", "value_regex", "header_regex"])]
     pub share: bool,
 
     /// Run a shell command for each record, with the value on stdin
     ///
-    /// Exit code 0 accepts the record, 75 releases it for another attempt, and any other rejects it.
-    /// If the shell cannot run the command, klog releases the record and exits.
+    /// Exit code 0 accepts the record, 75 or a signal releases it for another attempt, and any other
+    /// code rejects it. If the shell cannot run the command, klog gives the record back and exits. The
+    /// command gets KLOG_TOPIC, KLOG_PARTITION, KLOG_OFFSET, KLOG_DELIVERIES, KLOG_KEY and
+    /// KLOG_HEADER_<NAME>.
     #[arg(long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema"])]
     pub exec: Option<String>,
+
+    /// End a command that runs longer, and release its record
+    #[arg(long, value_name = "DURATION", requires = "exec", value_parser = values::duration)]
+    pub exec_timeout: Option<std::time::Duration>,
+
+    /// Run up to N commands at the same time [default: 1]
+    #[arg(long, value_name = "N", requires = "exec", value_parser = clap::value_parser!(u16).range(1..=1000))]
+    pub jobs: Option<u16>,
 
     /// When to commit offsets [default: auto]
     #[arg(long, value_enum, value_name = "WHEN")]
@@ -96,6 +106,10 @@ pub struct Args {
     /// `--reset`, or `auto.offset.reset` from the properties; `None` if neither is set.
     #[arg(skip)]
     pub explicit_reset: Option<OffsetReset>,
+
+    /// The isolation, if an option or a property sets it.
+    #[arg(skip)]
+    pub explicit_isolation: Option<klog_client::Isolation>,
 
     /// Where to stop: end, OFFSET, TIME; the record there is not read
     ///

@@ -3,10 +3,12 @@
 mod args;
 mod filter;
 mod group_reader;
+mod job;
 mod open_ranges;
 mod partition_reader;
 mod print;
 mod range;
+mod share_group;
 mod share_reader;
 mod topics;
 
@@ -101,7 +103,7 @@ impl Reader {
     }
 }
 
-/// Merges properties and options; options win. Sets `args.explicit_reset`.
+/// Merges properties and options; options win. Sets `args.explicit_reset` and `args.explicit_isolation`.
 fn settings(
     args: &mut Args,
 ) -> anyhow::Result<(ClientConfig, ConsumerConfig, Option<RegistryClient>)> {
@@ -123,6 +125,8 @@ fn settings(
     if !properties.has("isolation.level") || args.isolation.is_some() {
         config.isolation = args.isolation.unwrap_or(IsolationName::ReadCommitted).into();
     }
+    let is_explicit = properties.has("isolation.level") || args.isolation.is_some();
+    args.explicit_isolation = is_explicit.then_some(config.isolation);
     let has_reset = properties.has("auto.offset.reset");
     if !has_reset || args.reset.is_some() {
         config.offset_reset = args.reset.unwrap_or(Reset::Earliest).into();

@@ -11,6 +11,7 @@ use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
+use crate::queue;
 
 /// The change of one committed offset.
 #[derive(Serialize)]
@@ -100,6 +101,13 @@ pub async fn idle_offsets(admin: &Admin, group: &str) -> anyhow::Result<GroupOff
     share::offsets(admin, group, true).await.map_err(explain)
 }
 
+pub struct How {
+    /// A new group becomes a share group.
+    pub share: bool,
+    pub dry_run: bool,
+    pub format: ListFormat,
+}
+
 /// Commits the `wanted` offsets, clamped to the logs, and prints the changes. With `dry_run` it
 /// only prints them.
 ///
@@ -111,8 +119,12 @@ pub async fn commit(
     ends: &LogEnds,
     before: &GroupOffsets,
     wanted: GroupOffsets,
-    (dry_run, format): (bool, ListFormat),
+    How { share, dry_run, format }: How,
 ) -> anyhow::Result<()> {
+    let is_share = share::is_share_group(admin, group).await;
+    if share && !is_share && !before.is_empty() {
+        return Err(advise(anyhow::anyhow!("{group} is not a share group"), "choose another name"));
+    }
     let partitions: Vec<Partition> = wanted.keys().cloned().collect();
     let wanted: GroupOffsets = wanted
         .into_iter()
@@ -140,7 +152,10 @@ pub async fn commit(
         note("nothing was committed, because of --dry-run");
         return Ok(());
     }
-    if share::is_share_group(admin, group).await {
+    if share || is_share {
+        if !is_share {
+            queue::set_defaults(admin, group, &queue::DEFAULTS).await;
+        }
         let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
         admin.alter_share_offsets(group, &starts).await.map_err(explain)?;
         partitions.iter().filter_map(change).try_for_each(|change| rows.push(change))?;

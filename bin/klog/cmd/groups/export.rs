@@ -14,6 +14,7 @@ use crate::output::Stdout;
 #[derive(clap::Args, Debug)]
 #[command(
     after_long_help = "Prints a line per partition: {\"group\",\"topic\",\"partition\",\"offset\",\"leader_epoch\",\"metadata\"}.
+The lines of a share group also have \"type\":\"share\".
 Waits for open transactions that may change the offsets.
 
 Examples:
@@ -38,6 +39,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     }
     let mut out = Stdout::new();
     for group in names {
+        let kind = share::is_share_group(&admin, &group).await.then_some("share");
         for ((topic, partition), committed) in
             share::offsets(&admin, &group, true).await.map_err(explain)?
         {
@@ -48,6 +50,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
                 offset: committed.offset,
                 leader_epoch: committed.leader_epoch,
                 metadata: &committed.metadata,
+                kind,
             };
             serde_json::to_writer(out.buffer(), &line)?;
             out.buffer().push(b'\n');

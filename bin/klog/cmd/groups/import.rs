@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use klog_base::TopicName;
 use klog_client::{Admin, GroupOffsets};
 
-use super::commit::{self, LogEnds};
+use super::commit::{self, How, LogEnds};
 use super::offset_line;
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster::Partition;
@@ -29,6 +29,9 @@ pub struct Args {
     /// The group
     #[arg(value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     group: String,
+    /// Create a share group; the default if the lines come from one
+    #[arg(long)]
+    share: bool,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -36,7 +39,7 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
-    let mut wanted = read_stdin().await?;
+    let (mut wanted, is_share) = read_stdin().await?;
     if wanted.is_empty() {
         anyhow::bail!("stdin has no offsets");
     }
@@ -45,7 +48,8 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let before = commit::idle_offsets(&admin, &args.group).await?;
     let partitions: Vec<Partition> = wanted.keys().cloned().collect();
     let ends = LogEnds::find(&admin, &partitions).await?;
-    let how = (args.change.dry_run, args.common.format);
+    let share = args.share || is_share;
+    let how = How { share, dry_run: args.change.dry_run, format: args.common.format };
     commit::commit(&admin, &args.group, &ends, &before, wanted, how).await
 }
 
@@ -70,7 +74,7 @@ async fn skip_missing_topics(admin: &Admin, wanted: &mut GroupOffsets) -> anyhow
 }
 
 /// Reads stdin in its own thread, so that Ctrl-C ends the command meanwhile.
-async fn read_stdin() -> anyhow::Result<GroupOffsets> {
+async fn read_stdin() -> anyhow::Result<(GroupOffsets, bool)> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name("stdin".into()).spawn(move || {
         let _ = sender.send(offset_line::read_all(std::io::stdin().lock()));

@@ -1,7 +1,7 @@
 //! `klog groups describe --members`
 
 use klog_base::quoted;
-use klog_client::{GroupDescription, GroupMember, MemberAssignment};
+use klog_client::{GroupDescription, GroupMember, GroupType, MemberAssignment};
 use serde::Serialize;
 
 use crate::output::{ListFormat, Partitions, Row, Rows, in_short, note, or_dash};
@@ -81,10 +81,16 @@ pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<
     for group in groups {
         if group.members.is_empty() {
             let name = &group.group;
-            note(format!(
-                "group {name} has no members: `klog consume TOPIC -g {word}` joins the group",
-                word = quoted(name)
-            ));
+            let join = |option| {
+                format!(": `klog consume TOPIC -g {}{option}` joins the group", quoted(name))
+            };
+            let join = match group.kind {
+                GroupType::Share => join(" --share"),
+                // Another kind of member would move the application's offsets.
+                GroupType::Streams => String::new(),
+                _ => join(""),
+            };
+            note(format!("group {name} has no members{join}"));
         }
         for member in &group.members {
             rows.push(row(&group.group, member))?;

@@ -23,6 +23,9 @@ pub struct OffsetLine<'a> {
     pub offset: i64,
     pub leader_epoch: Option<i32>,
     pub metadata: &'a str,
+    /// Only `share`: the offsets of all other types fit each other.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    pub kind: Option<&'static str>,
 }
 
 /// [`OffsetLine`] as it is read. Other fields are ignored, also `group`.
@@ -34,16 +37,19 @@ struct ParsedLine {
     leader_epoch: Option<i32>,
     #[serde(default)]
     metadata: String,
+    #[serde(rename = "type", default)]
+    kind: serde_json::Value,
 }
 
-/// Reads all lines except blank ones. Text with a byte-order mark may be UTF-16.
+/// Reads all lines except blank ones. Text with a byte-order mark may be UTF-16. Also returns whether
+/// they come from a share group.
 ///
 /// # Errors
 /// The number of the first invalid line, and the reason.
-pub fn read_all(input: impl Read) -> anyhow::Result<GroupOffsets> {
+pub fn read_all(input: impl Read) -> anyhow::Result<(GroupOffsets, bool)> {
     let decoded = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input);
     let mut input = BufReader::new(decoded);
-    let (mut out, mut line) = (GroupOffsets::new(), Vec::new());
+    let (mut out, mut line, mut is_share) = (GroupOffsets::new(), Vec::new(), false);
     for number in 1.. {
         line.clear();
         let read = input.by_ref().take(LINE_BYTES + 1).read_until(b'\n', &mut line);
@@ -59,7 +65,7 @@ pub fn read_all(input: impl Read) -> anyhow::Result<GroupOffsets> {
             continue;
         }
         let failed = || format!("line {number} of stdin is not an offset");
-        let (partition, committed) = offset_of(&line)
+        let (partition, committed) = offset_of(&line, &mut is_share)
             .with_context(failed)
             .hint("a line is like {\"topic\":\"t\",\"partition\":0,\"offset\":42}")?;
         if out.insert(partition.clone(), committed).is_some() {
@@ -67,12 +73,16 @@ pub fn read_all(input: impl Read) -> anyhow::Result<GroupOffsets> {
             anyhow::bail!("line {number} of stdin repeats {topic}[{partition}]");
         }
     }
-    Ok(out)
+    Ok((out, is_share))
 }
 
-fn offset_of(line: &[u8]) -> anyhow::Result<((TopicName, i32), CommittedOffset)> {
+fn offset_of(
+    line: &[u8],
+    is_share: &mut bool,
+) -> anyhow::Result<((TopicName, i32), CommittedOffset)> {
     let read: ParsedLine = serde_json::from_slice(line)
         .map_err(|error| anyhow::anyhow!("{}", explain_json_error(line, &error)))?;
+    *is_share |= read.kind == "share";
     let topic = values::topic(&read.topic)?;
     anyhow::ensure!(read.partition >= 0, "partition {} is negative", read.partition);
     anyhow::ensure!(read.offset >= 0, "offset {} is negative", read.offset);
@@ -93,13 +103,14 @@ mod tests {
             offset: 42,
             leader_epoch: Some(7),
             metadata: "a \"note\"\n",
+            kind: Some("share"),
         };
         let text = serde_json::to_string(&written).expect("it is JSON");
         let read = read_all(format!("{text}\n\n").as_bytes()).expect("it is read");
         let committed =
             CommittedOffset { offset: 42, leader_epoch: Some(7), metadata: "a \"note\"\n".into() };
         let topic = TopicName::new("t").expect("a name");
-        assert_eq!(read, GroupOffsets::from([((topic, 3), committed)]));
+        assert_eq!(read, (GroupOffsets::from([((topic, 3), committed)]), true));
     }
 
     #[test]

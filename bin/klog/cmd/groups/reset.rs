@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 
-use super::commit::{self, LogEnds};
+use super::commit::{self, How, LogEnds};
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster::{self, Partition, partitions_of};
 use crate::selection::{Selected, selected};
@@ -37,6 +37,9 @@ pub struct Args {
     /// "2026-01-31 18:00", -15m (ago) or @UNIX_MS. +N and -N move the committed offset.
     #[arg(long, value_name = "WHERE", value_parser = values::reset_to, allow_hyphen_values = true)]
     to: ResetPosition,
+    /// Create a share group, if the group does not exist
+    #[arg(long)]
+    share: bool,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -63,7 +66,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     }
     let ends = LogEnds::find(&admin, &partitions).await?;
     let wanted = targets(&admin, &args, &ends, &before, &partitions).await?;
-    let how = (args.change.dry_run, args.common.format);
+    let how = How { share: args.share, dry_run: args.change.dry_run, format: args.common.format };
     commit::commit(&admin, &args.group, &ends, &before, wanted, how).await
 }
 

@@ -28,7 +28,8 @@ use crate::{profile, values};
 #[command(after_long_help = "Examples:
   klog init --peers node1,node2,node3 --to prod
   klog init --peers localhost:9092,localhost:9093,localhost:9094 --to lab
-  klog init --peers node1,node2,node3 --to prod --renew")]
+  klog init --add node4 --to prod
+  klog init --renew --to prod")]
 pub struct Args {
     /// The nodes, by the names that clients and other nodes use
     ///
@@ -36,14 +37,14 @@ pub struct Args {
     /// brokers replicate on the one that is 2000 higher.
     #[arg(
         long,
-        required = true,
+        required_unless_present_any = ["renew", "add"],
         value_name = "HOST[:PORT],…",
         value_delimiter = ',',
-        value_parser = |text: &str| values::server(&klog_joining::with_default_port(text.trim()))
+        value_parser = peer
     )]
     peers: Vec<String>,
 
-    /// A new or empty folder for the files
+    /// A new or empty folder for the files; with --add or --renew, the cluster's folder
     #[arg(long, value_name = "DIR")]
     to: PathBuf,
 
@@ -55,12 +56,20 @@ pub struct Args {
     #[arg(long)]
     renew: bool,
 
+    /// Add a node to the cluster in the folder
+    #[arg(long, value_name = "HOST[:PORT]", value_parser = peer, conflicts_with_all = ["peers", "renew", "name"])]
+    add: Option<String>,
+
     #[command(flatten)]
     change: Change,
 
     /// How to print the list of files
     #[arg(long, value_enum, default_value = "table", display_order = 700)]
     format: ListFormat,
+}
+
+fn peer(text: &str) -> Result<String, String> {
+    values::server(&klog_joining::with_default_port(text.trim()))
 }
 
 #[derive(Serialize)]
@@ -93,9 +102,14 @@ fn secret(file: PathBuf, content: impl Into<String>, text: String) -> NewFile {
 }
 
 pub fn run(args: &Args) -> anyhow::Result<()> {
-    let nodes = texts::nodes(&args.peers)?;
-    let (files, next_steps) =
-        if args.renew { renewal(args, &nodes)? } else { cluster(args, &nodes)? };
+    let mut peers = if args.peers.is_empty() { peers_in(&args.to)? } else { args.peers.clone() };
+    peers.extend(args.add.clone());
+    let nodes = texts::nodes(&peers)?;
+    let (files, next_steps) = match (args.renew, nodes.last()) {
+        (true, _) => renewal(args, &nodes)?,
+        (false, Some(new)) if args.add.is_some() => addition(args, new, &nodes)?,
+        (false, _) => cluster(args, &nodes)?,
+    };
     let dry_run = args.change.dry_run;
     if !dry_run {
         write_all(&files, args.renew)?;
@@ -122,15 +136,8 @@ fn cluster(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<Str
         secret(args.to.join("ca.key"), "the CA's key, for renewals", authority.key()),
     ];
     for node in nodes {
-        let (folder, config) =
-            (args.to.join(node.folder()), texts::config(node, nodes, &layout, &password));
-        files.push(secret(
-            folder.join("klog.yaml"),
-            format!("settings of {}", node.address(0)),
-            config,
-        ));
-        files.push(certificate(args, node, &authority)?);
-        files.push(public(folder.join("ca.pem"), "the CA", ca.clone()));
+        let config = texts::config(node, nodes, &layout, &password);
+        files.extend(node_files(args, node, config, (&authority, &ca))?);
     }
     let login = texts::profile(nodes, &ca, &password);
     files.push(secret(args.to.join("admin.properties"), "the login of admin", login.clone()));
@@ -153,6 +160,74 @@ fn cluster(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<Str
     Ok((files, lines))
 }
 
+fn node_files(
+    args: &Args,
+    node: &Node,
+    config: String,
+    (authority, ca): (&Authority, &str),
+) -> anyhow::Result<[NewFile; 3]> {
+    let folder = args.to.join(node.folder());
+    Ok([
+        secret(folder.join("klog.yaml"), format!("settings of {}", node.address(0)), config),
+        certificate(args, node, authority)?,
+        public(folder.join("ca.pem"), "the CA", ca.to_owned()),
+    ])
+}
+
+/// The files of one more node, which joins the running cluster.
+fn addition(
+    args: &Args,
+    new: &Node,
+    nodes: &[Node],
+) -> anyhow::Result<(Vec<NewFile>, Vec<String>)> {
+    let first = args.to.join("node1/klog.yaml");
+    let password = texts::password_in(&read(&first)?);
+    let password =
+        password.with_context(|| format!("{} has no password for admin", first.display()))?;
+    let absolute = std::path::absolute(&args.to).context("cannot find the current folder")?;
+    let layout = Layout::of(nodes, &absolute)?;
+    // A node that is not among the controllers of its file founds no cluster.
+    let config = texts::config(new, &nodes[..nodes.len() - 1], &layout, &password);
+    let files =
+        node_files(args, new, config, (&authority_in(&args.to)?, &read(&args.to.join("ca.pem"))?))?;
+    let folder = args.to.join(new.folder());
+    let start = match layout {
+        Layout::Machines => format!(
+            "copy {}/* to /etc/klog on {}, and run `klog serve --config /etc/klog/klog.yaml` there",
+            quoted(folder),
+            new.host
+        ),
+        Layout::InPlace(_) => {
+            format!("start it: klog serve --config {}", quoted(folder.join("klog.yaml")))
+        }
+    };
+    Ok((files.into(), vec![start, "`klog cluster rebalance` then gives it replicas".to_owned()]))
+}
+
+fn read(path: &Path) -> anyhow::Result<String> {
+    let text = fs::read(path).with_context(|| format!("cannot read {}", path.display()));
+    let text = text.hint("--add and --renew need the folder that `klog init` has written")?;
+    let text = klog_base::decode_text(&text).map(|text| text.into_owned());
+    text.with_context(|| format!("cannot read {}", path.display()))
+}
+
+fn authority_in(folder: &Path) -> anyhow::Result<Authority> {
+    Authority::load(&read(&folder.join("ca.key"))?, &read(&folder.join("ca.pem"))?)
+        .with_context(|| format!("cannot use the CA in {}", folder.display()))
+}
+
+/// The addresses of the nodes in a cluster's folder, by their ids.
+fn peers_in(folder: &Path) -> anyhow::Result<Vec<String>> {
+    let names = fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.file_name());
+    let ids = names.filter_map(|name| name.to_str()?.strip_prefix("node")?.parse::<u16>().ok());
+    let peer = |id| {
+        let file = folder.join(format!("node{id}/klog.yaml"));
+        let address = texts::address_in(&read(&file)?);
+        address.with_context(|| format!("{} advertises no listener CLIENTS", file.display()))
+    };
+    (1..=ids.max().unwrap_or(1)).map(peer).collect()
+}
+
 fn certificate(args: &Args, node: &Node, authority: &Authority) -> anyhow::Result<NewFile> {
     let (text, until) = authority.issue(&node.host)?;
     let file = args.to.join(node.folder()).join("node.pem");
@@ -160,18 +235,11 @@ fn certificate(args: &Args, node: &Node, authority: &Authority) -> anyhow::Resul
 }
 
 fn renewal(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<String>)> {
-    let read = |path: PathBuf| {
-        let text = fs::read(&path).with_context(|| format!("cannot read {}", path.display()));
-        let text = text.hint("--renew needs the folder that `klog init` has written")?;
-        let text = klog_base::decode_text(&text).map(|text| text.into_owned());
-        text.with_context(|| format!("cannot read {}", path.display()))
-    };
-    let authority = Authority::load(&read(args.to.join("ca.key"))?, &read(args.to.join("ca.pem"))?)
-        .with_context(|| format!("cannot use the CA in {}", args.to.display()))?;
+    let authority = authority_in(&args.to)?;
     let mut files = Vec::new();
     for node in nodes {
         let old = args.to.join(node.folder()).join("node.pem");
-        if !authority::is_for(&read(old.clone())?, &node.host) {
+        if !authority::is_for(&read(&old)?, &node.host) {
             return Err(anyhow!("{} is not the certificate of {}", old.display(), node.host))
                 .hint("name the peers as at the first time, in the same order");
         }
@@ -185,7 +253,7 @@ fn require_empty(folder: &Path) -> anyhow::Result<()> {
     match fs::read_dir(folder).map(|mut entries| entries.next().is_none()) {
         Ok(true) => Ok(()),
         Ok(false) => Err(anyhow!("{} is not empty", folder.display()))
-            .hint("name a new folder; --renew replaces the certificates of an existing cluster"),
+            .hint("name a new folder; --add and --renew change the folder of a cluster"),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error).with_context(|| format!("cannot read {}", folder.display())),
     }

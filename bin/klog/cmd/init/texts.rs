@@ -114,7 +114,18 @@ pub fn password() -> anyhow::Result<String> {
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
-/// The klog.yaml of a node.
+/// The address for clients in the klog.yaml of a node.
+pub fn address_in(config: &str) -> Option<String> {
+    let line = config.lines().find(|line| line.starts_with("advertised.listeners"))?;
+    Some(line.split_once("CLIENTS://")?.1.split([',', '"', '\'', ' ']).next()?.to_owned())
+}
+
+/// The first administrator's password in the klog.yaml of a node.
+pub fn password_in(config: &str) -> Option<String> {
+    Some(config.split_once("user_admin=\"")?.1.split_once('"')?.0.to_owned())
+}
+
+/// The klog.yaml of a node. `nodes` are the controllers that it calls first.
 pub fn config(node: &Node, nodes: &[Node], layout: &Layout, password: &str) -> String {
     let (files, data) = match layout {
         Layout::Machines => ("/etc/klog".to_owned(), "/var/lib/klog".to_owned()),
@@ -142,7 +153,7 @@ pub fn config(node: &Node, nodes: &[Node], layout: &Layout, password: &str) -> S
     };
     format!(
         "\
-# Node {id} of {count}. `klog serve --config klog.yaml --check` checks this file.
+# Node {id}. `klog serve --config klog.yaml --check` checks this file.
 node.id: {id}
 log.dirs: {data}
 controller.quorum.bootstrap.servers: {controllers}
@@ -168,7 +179,6 @@ authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users: User:admin;User:CN={NODE_NAME}
 ",
         id = node.id,
-        count = nodes.len(),
         data = text(data),
         controllers = text(controllers.join(",")),
         bound = text(listeners(bound)),

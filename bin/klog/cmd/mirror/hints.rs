@@ -1,15 +1,26 @@
 //! Adds a hint to each error of a mirror.
 
-use klog_mirror::{FolderError, MirrorError, Step};
+use klog_mirror::{FolderError, MirrorError, Side, Step};
 
+use super::Args;
+use super::sides::SideArgs;
 use crate::connect;
 use crate::exit::advise;
+use crate::output::Failures;
 
 const EARLIER_TOPIC: &str = "the target has the records of the earlier topic";
 
-pub fn explain(error: MirrorError) -> anyhow::Error {
+/// Reports all failures of several but the last one.
+pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
     match error {
-        MirrorError::Request { step, source } => connect::explain(*source).context(step),
+        MirrorError::Several(all) => {
+            let mut failures = Failures::default();
+            all.into_iter().for_each(|error| failures.add(explain(error, args)));
+            failures.finish().err().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"))
+        }
+        MirrorError::Request { step, source } | MirrorError::TopicRefused { step, source, .. } => {
+            connect::explain(*source).context(step)
+        }
         MirrorError::StateNotStored(source) => connect::explain(*source).context(Step::StoreState),
         // All permissions at once, so that the operator need not find them one by one.
         MirrorError::StateDenied { mirror, source } => {
@@ -19,14 +30,15 @@ pub fn explain(error: MirrorError) -> anyhow::Error {
             );
             advise(*source, hint)
         }
-        error => match hint(&error) {
+        error => match hint(&error, &SideArgs::of(args, Side::Target).options()) {
             Some(hint) => advise(error, hint),
             None => error.into(),
         },
     }
 }
 
-fn hint(error: &MirrorError) -> Option<String> {
+/// `there` are the options for the target.
+fn hint(error: &MirrorError, there: &str) -> Option<String> {
     use MirrorError as E;
     Some(match error {
         E::Folder(error) => return folder_hint(error),
@@ -34,31 +46,40 @@ fn hint(error: &MirrorError) -> Option<String> {
         E::NoMatch { .. } => {
             "a pattern is a regular expression for the whole name: 'orders.*'".into()
         }
-        E::SameCluster => "`klog topics clone` makes a second topic with the same configs".into(),
+        E::SameCluster => "--rename FROM=TO copies a topic within a cluster".into(),
         E::SourceTruncated { .. } => {
             "the source has lost records, or is an older backup; the target has them".into()
         }
         E::Loss(_) => "--accept-loss continues without these records".into(),
         E::SourceRecreated { topic } => format!(
-            "{EARLIER_TOPIC}; after `klog topics delete {topic}` there, the copy starts again"
+            "{EARLIER_TOPIC}; --rename {topic}=NAME copies the new one beside it; the copy starts \
+             again after `klog topics delete {topic}{there}`"
         ),
         E::TargetDeleted { .. } => "the same command copies it again from the start".into(),
         E::ForeignRecords { .. } => {
-            "leave the topic out, or delete it on the target if nobody needs these records; \
+            "--exclude leaves the topic out, and --rename gives its copy another name; \
              a copy that began with --name needs the same name"
                 .into()
         }
         E::LogAppendTime { topic } => {
-            format!("`klog topics alter {topic} -c message.timestamp.type=CreateTime` there")
+            format!("`klog topics alter {topic} -c message.timestamp.type=CreateTime{there}`")
         }
         E::CreationDenied { topic, .. } => format!(
-            "`klog acls create --allow User:NAME --do create --on topic:{topic}` allows this"
+            "`klog acls create --allow User:NAME --do create --on topic:{topic}{there}` allows this"
         ),
         E::CreationRefused { .. } => {
             "create the topic on the target yourself; the mirror fills an empty topic".into()
         }
         E::BatchTooLarge { topic, .. } => format!(
-            "`klog topics alter {topic} -c max.message.bytes=N` there allows larger batches"
+            "`klog topics alter {topic} -c max.message.bytes=N{there}` allows larger batches"
+        ),
+        E::WouldExpire { topic, .. } => format!(
+            "`klog topics alter {topic} -c retention.ms=-1{there}` keeps them; --accept-loss lets them expire"
+        ),
+        E::NameTaken { topic } => format!("--exclude {topic} leaves the source's topic out"),
+        E::OffsetsDenied { .. } => "the mirror needs describe on the group, or no --groups".into(),
+        E::Schemas { topic, .. } => format!(
+            "the records would not decode as on the source; use an empty registry, or --exclude {topic}"
         ),
         E::GroupsNotMoved(_) => "remove the cause on the target, and run the command again".into(),
         E::MirrorName(_) => "--name sets another name".into(),
@@ -66,11 +87,13 @@ fn hint(error: &MirrorError) -> Option<String> {
             "mirrors of different topics run side by side if each has its own --name".into()
         }
         E::EndNotMapped { partition: (topic, _) } => format!(
-            "the target has lost records; after `klog topics delete {topic}` on the target, \
+            "the target has lost records; after `klog topics delete {topic}{there}`, \
              the copy starts again"
         ),
         E::Transient(_)
+        | E::Several(_)
         | E::Request { .. }
+        | E::TopicRefused { .. }
         | E::Batch(_)
         | E::Unreadable { .. }
         | E::TopicName(_)
@@ -91,15 +114,18 @@ fn folder_hint(error: &FolderError) -> Option<String> {
         E::NotEmpty { .. } => "name a new or empty folder".into(),
         E::Locked { .. } => "stop it first".into(),
         E::OtherCluster { .. } => "give each cluster a folder of its own".into(),
-        E::SourceRecreated { .. } => format!("{EARLIER_TOPIC}; copy the new one to another folder"),
+        E::SourceRecreated { topic } => format!(
+            "{EARLIER_TOPIC}; copy the new one to another folder, and --exclude {topic} here"
+        ),
         E::InvalidManifest { .. } => {
             "`klog dump-segment --records` still reads the segments of the folder".into()
         }
         E::ShortSegment { .. } => {
-            "the folder is incomplete; copy it again, or leave the topic out".into()
+            "the folder is incomplete; a restore with --accept-loss copies the intact batches"
+                .into()
         }
         E::UnreadableSegment { .. } => {
-            "`klog dump-segment --verify` on the file shows the damage".into()
+            "a restore with --accept-loss copies the intact batches".into()
         }
         E::Io { .. } | E::TopicName(_) | E::NotPrepared { .. } => return None,
     })

@@ -5,8 +5,10 @@ mod report;
 mod sides;
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::time::Duration;
 
+use klog_base::TopicName;
 use klog_mirror::{MirrorJob, MirrorNote, TopicPattern};
 use parking_lot::Mutex;
 
@@ -14,21 +16,22 @@ use self::hints::explain;
 use self::report::Report;
 use self::sides::Location;
 use crate::admin_args::{self, Change};
-use crate::exit::Ended;
+use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
-use crate::output::{ListFormat, Progress, note};
-use crate::values;
+use crate::output::{Failures, ListFormat, Progress, note};
+use crate::values::{self, TimeSpec};
 
 const RETRY_LIMIT: Duration = Duration::from_secs(30);
 
-/// Copy topics and groups between clusters, or to and from a folder
+/// Copy topics and groups between clusters and folders
 ///
 /// Creates missing topics with their configs, and copies each committed record once and in order,
 /// with its partition, key, headers and timestamp. After any interruption, the same command
 /// continues where the copy ended.
 ///
 /// A side is a profile (prod), a list of servers (HOST:PORT,…) or a folder (./backup). A cluster
-/// with TLS or a login needs a profile.
+/// with TLS or a login needs a profile or a file of properties. If both sides have the property
+/// schema.registry.url, klog copies the schemas of the records with their ids.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog mirror --from old:9092 --to new:9092 'orders.*' --groups --follow
@@ -40,20 +43,54 @@ pub struct Args {
     ///
     /// An expression has to match the whole name. Topics whose names begin with __ are only copied
     /// if an expression names them; Kafka's internal topics never are.
-    #[arg(value_name = "PATTERN", value_parser = pattern)]
+    #[arg(value_name = "PATTERN", value_parser = values::topic_pattern)]
     patterns: Vec<TopicPattern>,
 
+    /// Leave out topics that match this regular expression; may be given more than once
+    #[arg(long, value_name = "PATTERN", value_parser = values::topic_pattern)]
+    exclude: Vec<TopicPattern>,
+
+    /// Give a topic another name on the target, also within one cluster
+    ///
+    /// Without a PATTERN, klog copies only the renamed topics. The new topic must have no other
+    /// producer. May be given more than once.
+    #[arg(long, value_name = "FROM=TO", value_parser = rename)]
+    rename: Vec<(TopicName, TopicName)>,
+
+    /// Begin a new copy at the first record of this time
+    ///
+    /// A time is like 18:00, "2026-01-31 18:00", -15m (ago) or @UNIX_MS.
+    #[arg(long, value_name = "TIME", value_parser = values::when, allow_hyphen_values = true)]
+    since: Option<TimeSpec>,
+
+    /// End before the first record of this time
+    #[arg(long, value_name = "TIME", value_parser = values::when, allow_hyphen_values = true, conflicts_with = "follow")]
+    until: Option<TimeSpec>,
+
+    /// Copy at most so many bytes per second, on average: 10MB, 64MiB
+    #[arg(long, value_name = "SIZE", value_parser = values::rate, conflicts_with = "verify")]
+    rate: Option<u64>,
+
     /// The profile, servers or folder to read
-    #[arg(long, value_name = "SIDE", value_parser = sides::parse)]
-    from: Location,
+    #[arg(long, value_name = "SIDE", value_parser = sides::parse, required_unless_present = "from_config")]
+    from: Option<Location>,
 
     /// The profile, servers or folder to write
-    #[arg(long, value_name = "SIDE", value_parser = sides::parse)]
-    to: Location,
+    #[arg(long, value_name = "SIDE", value_parser = sides::parse, required_unless_present = "to_config")]
+    to: Option<Location>,
+
+    /// Read the source's client properties from a Java properties file
+    #[arg(long, value_name = "FILE")]
+    from_config: Option<PathBuf>,
+
+    /// The same for the target
+    #[arg(long, value_name = "FILE")]
+    to_config: Option<PathBuf>,
 
     /// Also copy committed offsets: each group continues at the same record
     ///
-    /// A group on the target cluster only moves forward, and only while it has no members.
+    /// A group on the target cluster moves only while it has no members. It moves back only if it has
+    /// not run there.
     #[arg(long)]
     groups: bool,
 
@@ -64,10 +101,12 @@ pub struct Args {
     /// Copy nothing, but compare both sides record by record
     ///
     /// The exit code is 1 if they differ, or if records are not copied yet.
-    #[arg(long, conflicts_with_all = ["dry_run", "accept_loss"])]
+    #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Continue although the source has deleted records that are not copied
+    /// Continue although records are deleted, damaged, or too old for the target
+    ///
+    /// With --verify, the target may lack records that are older than the source's retention.
     #[arg(long)]
     accept_loss: bool,
 
@@ -92,8 +131,13 @@ pub struct Args {
     timeout: Option<Duration>,
 }
 
-fn pattern(text: &str) -> Result<TopicPattern, String> {
-    Ok(TopicPattern { text: text.to_owned(), whole_name: values::whole_name(text)? })
+fn rename(text: &str) -> Result<(TopicName, TopicName), String> {
+    let (from, to) = text.split_once('=').ok_or("write it as FROM=TO")?;
+    let topic = |name| values::topic(name).map_err(|error| error.to_string());
+    match (topic(from)?, topic(to)?) {
+        (_, to) if to.is_internal() => Err(format!("the brokers manage {to}")),
+        names => Ok(names),
+    }
 }
 
 fn name(text: &str) -> Result<String, String> {
@@ -114,7 +158,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
         return admin_args::run(log, plan(&args));
     }
     // The report outlives the work, which a signal ends at any point.
-    let mut report = Report::new(shows_progress);
+    let mut report = Report::new(shows_progress, args.follow);
     let ended = admin_args::run(log, copy(&args, &mut report));
     let printed = report.print(args.format, ended.is_ok());
     if ended.as_ref().is_err_and(|error| matches!(error.downcast_ref(), Some(Ended::Signal(_)))) {
@@ -124,26 +168,42 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 }
 
 async fn copy(args: &Args, report: &mut Report) -> anyhow::Result<()> {
-    klog_mirror::copy(&job(args).await?, report).await.map_err(explain)
+    klog_mirror::copy(&job(args).await?, report).await.map_err(|error| explain(error, args))
 }
 
 async fn plan(args: &Args) -> anyhow::Result<()> {
-    let planned = klog_mirror::plan(&job(args).await?).await.map_err(explain)?;
-    report::print_plan(planned, args.format)
+    let mut planned = Vec::new();
+    let ended = klog_mirror::plan(&job(args).await?, &mut planned).await;
+    if ended.is_ok() || !planned.is_empty() {
+        report::print_plan(planned, args.format)?;
+    }
+    ended.map_err(|error| explain(error, args))
 }
 
 async fn verify(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
     let job = job(args).await?;
     let progress = Progress::bytes(shows_progress, None);
-    let compared =
-        klog_mirror::verify(&job, &|topic, bytes| progress.advance_to(bytes, || topic.to_string()))
-            .await;
+    let on_read = |topic: &TopicName, bytes| progress.advance_to(bytes, || topic.to_string());
+    let (mut compared, mut failures) = (Vec::new(), Failures::default());
+    let ended = klog_mirror::verify(&job, &on_read, &mut compared).await;
     progress.finish();
-    report::print_comparison(compared.map_err(explain)?, args.format)
+    if ended.is_ok() || !compared.is_empty() {
+        report::print_comparison(compared, args.format).unwrap_or_else(|error| failures.add(error));
+    }
+    ended.unwrap_or_else(|error| failures.add(explain(error, args)));
+    failures.finish()
 }
 
 async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
-    let (from, to) = sides::connect(args).await?;
+    let names = Vec::from_iter(args.rename.iter().flat_map(|(from, to)| [from, to]));
+    if BTreeSet::from_iter(&names).len() < names.len() {
+        return Err(usage("a name may stand only once in all options --rename"));
+    }
+    let [since, until] = [args.since, args.until].map(|time| Some(time?.at(values::now())));
+    if since.zip(until).is_some_and(|(since, until)| since >= until) {
+        return Err(usage("--since is not before --until"));
+    }
+    let (from, to, registries) = sides::connect(args).await?;
     // Each note appears once, also in a mirror that runs for weeks.
     let shown = Mutex::new(BTreeSet::new());
     let note_once = move |news: MirrorNote| {
@@ -155,6 +215,12 @@ async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
         from,
         to,
         patterns: args.patterns.clone(),
+        excluded: args.exclude.clone(),
+        renames: args.rename.iter().cloned().collect(),
+        since,
+        until,
+        rate: args.rate,
+        registries,
         groups: args.groups,
         follow: args.follow,
         accept_loss: args.accept_loss,

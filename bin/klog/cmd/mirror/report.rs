@@ -1,17 +1,20 @@
 //! Prints the progress line of a mirror, and the tables of a copy, a plan and a comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
-use klog_base::TopicName;
+use klog_base::{TopicName, printable_message, with_causes};
 use klog_mirror::{
-    Compared, CopyObserver, Extent, Groups, Partition, PieceCount, PlannedChange, PlannedTopic,
-    Positions, RefusedGroups, Topic,
+    Compared, CopyObserver, Extent, Groups, MirrorError, Partition, PieceCount, PlannedChange,
+    PlannedTopic, Positions, RefusedGroups, Topic,
 };
 use serde::Serialize;
 
 use crate::exit::Hint as _;
-use crate::output::{ListFormat, Progress, Row, Rows, count, or_dash, size};
+use crate::output::{ListFormat, Progress, Row, Rows, count, note, or_dash, size};
+
+const LAG_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Default, Serialize)]
 struct Copied {
@@ -47,12 +50,18 @@ pub struct Report {
     behind: i64,
     records: u64,
     progress: Progress,
+    /// When the lag was last logged, in a mirror that follows without a progress line.
+    logged: Option<Instant>,
+    /// The failures that were logged.
+    skipped: BTreeSet<String>,
 }
 
 impl Report {
-    pub fn new(shows_progress: bool) -> Report {
+    pub fn new(shows_progress: bool, follows: bool) -> Report {
         let progress = Progress::bytes(shows_progress, None);
-        Report { topics: BTreeMap::new(), ranges: BTreeMap::new(), behind: 0, records: 0, progress }
+        let (logged, (topics, ranges, skipped)) =
+            ((follows && !shows_progress).then(Instant::now), Default::default());
+        Report { topics, ranges, behind: 0, records: 0, progress, logged, skipped }
     }
 
     fn show(&self, bytes: u64) {
@@ -89,6 +98,19 @@ impl CopyObserver for Report {
         self.ranges = extents.filter_map(range).collect();
         self.behind = self.ranges.values().map(|(position, end)| end - position).sum();
         self.show(0);
+        if let Some(logged) = self.logged.as_mut().filter(|at| at.elapsed() >= LAG_INTERVAL) {
+            *logged = Instant::now();
+            let (copied, failed) = (count(self.records, "record"), self.skipped.len());
+            note(format!("{copied} copied, {} behind, {failed} left out", self.behind));
+        }
+    }
+
+    fn on_skipped(&mut self, failures: &[&MirrorError]) {
+        for failure in failures.iter().map(|it| with_causes(*it)) {
+            if self.skipped.insert(failure.clone()) {
+                tracing::error!("{}; continuing with the others", printable_message(&failure));
+            }
+        }
     }
 
     fn on_copied(&mut self, piece: PieceCount) {
@@ -106,8 +128,8 @@ impl CopyObserver for Report {
 
     fn on_groups(&mut self, groups: &Groups, refused: &RefusedGroups) {
         self.topics.values_mut().for_each(|copied| copied.groups = 0);
-        for (_, offsets) in groups.iter().filter(|it| refused.0.iter().all(|(of, _)| of != it.0)) {
-            for topic in offsets.keys().map(|(topic, _)| topic).collect::<BTreeSet<_>>() {
+        for (_, group) in groups.iter().filter(|it| refused.0.iter().all(|(of, _)| of != it.0)) {
+            for topic in group.offsets.keys().map(|(topic, _)| topic).collect::<BTreeSet<_>>() {
                 self.topics.entry(topic.clone()).and_modify(|copied| copied.groups += 1);
             }
         }

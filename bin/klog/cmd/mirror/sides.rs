@@ -4,11 +4,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klog_client::ConnectionError;
-use klog_mirror::{Place, Side};
+use klog_base::quoted;
+use klog_client::{ConnectionError, Role};
+use klog_mirror::{Place, Registries, Side};
+use klog_registry::client::RegistryClient;
 
 use super::Args;
 use crate::client_args::ClientArgs;
+use crate::connect::Properties;
 use crate::exit::{Hint as _, usage};
 use crate::{admin_args, profile, values};
 
@@ -25,7 +28,9 @@ pub enum Location {
 
 /// A folder has a slash, and servers have a port.
 pub fn parse(text: &str) -> Result<Location, String> {
-    if text.contains("://") || (text.contains(':') && !text.contains('/')) {
+    if ["s3://", "gs://", "file://"].iter().any(|scheme| text.starts_with(scheme)) {
+        Err("a side is no bucket; mirror to a folder such as ./backup, and upload it".to_owned())
+    } else if text.contains("://") || (text.contains(':') && !text.contains('/')) {
         values::servers(text).map(Location::Servers)
     } else if text.contains('/') || text == "." || text == ".." {
         Ok(Location::Folder(text.into()))
@@ -34,12 +39,45 @@ pub fn parse(text: &str) -> Result<Location, String> {
     }
 }
 
+/// The options of a side.
+#[derive(Clone, Copy)]
+pub struct SideArgs<'a> {
+    location: Option<&'a Location>,
+    config: Option<&'a PathBuf>,
+}
+
+impl SideArgs<'_> {
+    pub fn of(args: &Args, side: Side) -> SideArgs<'_> {
+        match side {
+            Side::Source => {
+                SideArgs { location: args.from.as_ref(), config: args.from_config.as_ref() }
+            }
+            Side::Target => {
+                SideArgs { location: args.to.as_ref(), config: args.to_config.as_ref() }
+            }
+        }
+    }
+
+    /// The options that point another command at this cluster, each after a space.
+    pub fn options(self) -> String {
+        let location = match self.location {
+            Some(Location::Servers(servers)) => format!(" -b {}", quoted(servers)),
+            Some(Location::Profile(name)) => format!(" --profile {}", quoted(name)),
+            Some(Location::Folder(_)) | None => String::new(),
+        };
+        location
+            + &self
+                .config
+                .map_or(String::new(), |file| format!(" --command-config {}", quoted(file)))
+    }
+}
+
 /// Connects to source and target. With `--follow`, waits for brokers that are down.
 ///
 /// # Errors
 /// If a profile is not valid, or a cluster does not answer.
-pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place)> {
-    if let (Location::Folder(_), Some(_)) = (&args.to, &args.name) {
+pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place, Option<Registries>)> {
+    if let (Some(Location::Folder(_)), Some(_)) = (&args.to, &args.name) {
         return Err(usage("--name is for a target cluster, and the target is a folder"));
     }
     loop {
@@ -51,38 +89,50 @@ pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place)> {
     }
 }
 
-async fn reach_both(args: &Args) -> anyhow::Result<(Place, Place)> {
-    let from = reach(&args.from, args.timeout, Side::Source).await?;
-    Ok((from, reach(&args.to, args.timeout, Side::Target).await?))
+async fn reach_both(args: &Args) -> anyhow::Result<(Place, Place, Option<Registries>)> {
+    let (source, from) = reach(args, Side::Source).await?;
+    let (target, to) = reach(args, Side::Target).await?;
+    Ok((source, target, from.zip(to).map(|(from, to)| Registries { from, to })))
 }
 
-async fn reach(
-    location: &Location,
-    timeout: Option<Duration>,
-    side: Side,
-) -> anyhow::Result<Place> {
+async fn reach(args: &Args, side: Side) -> anyhow::Result<(Place, Option<RegistryClient>)> {
+    let (own, timeout) = (SideArgs::of(args, side), args.timeout);
     // The client would learn of new partitions only after minutes.
     let properties = vec![("metadata.max.age.ms".to_owned(), "1000".to_owned())];
-    let bootstrap_server = Vec::new();
+    let (bootstrap_server, command_config) = (Vec::new(), own.config.cloned());
     let mut client =
-        ClientArgs { bootstrap_server, properties, command_config: None, profile: None, timeout };
-    // The usual hints name -b and -X, which this command does not have.
-    let hint = match location {
-        Location::Folder(path) => return Ok(Place::Folder(path.clone())),
-        Location::Servers(servers) => {
-            client.properties.push(("bootstrap.servers".into(), servers.clone()));
-            format!("`klog cluster -b {servers}` tries it; with TLS or a login, name a profile")
+        ClientArgs { bootstrap_server, properties, command_config, profile: None, timeout };
+    match own.location {
+        Some(Location::Folder(_) | Location::Profile(_)) if own.config.is_some() => {
+            return Err(usage(format!(
+                "a file of properties goes with servers, and the {side} has none"
+            )));
         }
-        Location::Profile(name) => {
+        Some(Location::Folder(path)) => return Ok((Place::Folder(path.clone()), None)),
+        Some(Location::Servers(servers)) => {
+            client.properties.push(("bootstrap.servers".into(), servers.clone()));
+        }
+        Some(Location::Profile(name)) => {
             profile::file(name).hint(format!(
                 "a folder is written ./{name}, a server {name}:9092; `klog profiles` lists profiles"
             ))?;
             client.profile = Some(name.clone());
-            format!("`klog profiles check {name}` tries it")
         }
-    };
+        None => {}
+    }
+    let properties = Properties::gather(&client, Role::Admin)?;
+    // The default, a broker on this machine, may be another cluster.
+    if own.location.is_none() && !properties.has("bootstrap.servers") {
+        return Err(usage(format!("the file of the {side} has no bootstrap.servers")));
+    }
+    let registry =
+        properties.registry(None, None)?.map(|it| RegistryClient::new(it, client.timeout()));
+    // The usual hints name -b and -X, which this command does not have.
+    let hint =
+        format!("`klog doctor{}` examines it; TLS or a login needs a profile", own.options());
     let client = admin_args::client(&client).await;
-    client.with_context(|| format!("cannot connect to the {side}")).hint(hint).map(Place::Cluster)
+    let client = client.with_context(|| format!("cannot connect to the {side}")).hint(hint)?;
+    Ok((Place::Cluster(client), registry))
 }
 
 /// Whether a connection has failed because a broker is down, and not because of its protocol, the

@@ -13,7 +13,7 @@ use crate::admin_args;
 use crate::logging::LogArgs;
 use crate::output::{Row, or_dash};
 
-/// List, set and remove quotas, which limit how fast clients use the brokers
+/// List, set and remove the quotas that limit the rates of clients
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,

@@ -30,7 +30,7 @@ use crate::values;
 /// A node that takes longer is shown as unreachable, unless --timeout allows more.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// Watch topics, groups and nodes live: rates, lag, leaders and replicas
+/// Watch topics, groups and nodes live: rates, lag and replicas
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Keys:
   1 2 3, Tab  topics, groups, nodes

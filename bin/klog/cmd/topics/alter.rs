@@ -1,31 +1,35 @@
 //! `klog topics alter`
 
+use std::io::IsTerminal as _;
+
 use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_survey::settings;
 
 use super::change::TopicChange;
+use super::matching::{NameOrPattern, name_or_pattern, resolve};
 use super::{explain_topic, untiering};
-use crate::admin_args::{Change, Common, admin};
+use crate::admin_args::{Change, Common, Destroy, admin};
 use crate::cluster;
 use crate::connect::explain;
 use crate::exit::{Hint as _, usage};
 use crate::moves::resize;
-use crate::output::{Outcome, count};
+use crate::output::{Outcome, count, note};
 use crate::values;
 
 /// Change the configs of a topic or its number of replicas, or add partitions
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
-  klog topics alter events -c retention.ms=86400000 --unset segment.bytes
+  klog topics alter events -c retention.ms=1d --unset segment.bytes
   klog topics alter events --partitions 12
   klog topics alter events -r 3")]
 pub struct Args {
-    /// The topic
-    #[arg(value_name = "NAME", value_parser = values::topic)]
-    name: TopicName,
+    /// The topic, or a regular expression with *, +, ?, | or [
+    #[arg(value_name = "NAME", value_parser = name_or_pattern)]
+    name: NameOrPattern,
     /// Set a topic config; may be given more than once
-    #[arg(short, long = "config", value_name = "KEY=VALUE", value_parser = values::key_value)]
+    #[arg(short, long = "config", value_name = "KEY=VALUE", value_parser = values::config)]
     configs: Vec<(String, String)>,
     /// Reset a topic config to its default; may be given more than once
     #[arg(long, value_name = "KEY")]
@@ -44,8 +48,13 @@ pub struct Args {
         conflicts_with_all = ["configs", "unset", "partitions"]
     )]
     replication_factor: Option<u16>,
-    /// Turn tiered storage off even if `topics recall` has not copied all records
-    #[arg(short, long)]
+    /// Throttle the copies of new replicas to this rate, in bytes per second
+    #[arg(long, value_name = "SIZE", value_parser = values::rate, requires = "replication_factor")]
+    throttle: Option<u64>,
+    /// Do not ask before a change that deletes records, or that concerns a pattern
+    ///
+    /// Without a terminal, only a pattern and the end of tiered storage need this option.
+    #[arg(short, long, display_order = 601)]
     yes: bool,
     #[command(flatten)]
     change: Change,
@@ -54,29 +63,74 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
-    if let Some(replicas) = args.replication_factor {
-        let (admin, dry_run) = (admin(&args.common).await?, args.change.dry_run);
-        return resize(&admin, &args.name, replicas.into(), dry_run, args.common.format).await;
-    }
     let set = |(key, value): &(String, String)| (key.clone(), Some(value.clone()));
     let unset = |key: &String| (key.clone(), None);
     let changes: Vec<(String, Option<String>)> =
         args.configs.iter().map(set).chain(args.unset.iter().map(unset)).collect();
-    if changes.is_empty() && args.partitions.is_none() {
+    if changes.is_empty() && args.partitions.is_none() && args.replication_factor.is_none() {
         return Err(usage("nothing to change"))
             .hint("-c KEY=VALUE, --unset KEY, --partitions N or -r N");
     }
-    let (name, dry_run) = (&args.name, args.change.dry_run);
     let admin = admin(&args.common).await?;
-    let mut outcome = Outcome::new(dry_run, args.common.format);
-    if !changes.is_empty() {
-        if untiering::is_asked_for(&changes) {
-            // The broker's objections come first.
-            alter_configs(&admin, name, &changes, true).await?;
-            untiering::check(&admin, name, args.yes).await?;
+    let names = resolve(&admin, std::slice::from_ref(&args.name), false).await?;
+    confirm(&admin, &args, &names, &changes).await?;
+    let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
+    for name in &names {
+        if let Err(error) = alter(&admin, &args, (name, &changes), &mut outcome).await {
+            outcome.failed(error);
         }
-        alter_configs(&admin, name, &changes, dry_run).await?;
-        for (key, value) in &changes {
+    }
+    outcome.finish()
+}
+
+/// Names the changes that delete records, and asks on a terminal. A pattern always needs consent.
+async fn confirm(
+    admin: &Admin,
+    args: &Args,
+    names: &[TopicName],
+    changes: &[(String, Option<String>)],
+) -> anyhow::Result<()> {
+    let resources = names.iter().map(|name| ConfigResource::Topic(name.to_string()));
+    let mut asks = matches!(args.name, NameOrPattern::Pattern(_));
+    for (resource, configs) in
+        settings::configs(admin, resources.filter(|_| !changes.is_empty())).await
+    {
+        let (ConfigResource::Topic(name), Ok(configs)) = (resource, configs) else { continue };
+        for (key, to) in changes {
+            if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref())
+            {
+                note(format!("the change of {key} for {name} {loss}"));
+                asks |= std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
+            }
+        }
+    }
+    if !asks || args.change.dry_run {
+        return Ok(());
+    }
+    let names = Vec::from_iter(names.iter().map(TopicName::as_str)).join(", ");
+    let consent = Destroy { change: Change { dry_run: false }, yes: args.yes };
+    consent.confirm(&format!("change {names}")).await
+}
+
+async fn alter(
+    admin: &Admin,
+    args: &Args,
+    (name, changes): (&TopicName, &[(String, Option<String>)]),
+    outcome: &mut Outcome,
+) -> anyhow::Result<()> {
+    let dry_run = args.change.dry_run;
+    if let Some(replicas) = args.replication_factor {
+        let wanted = (replicas.into(), args.throttle);
+        return resize(admin, name, wanted, dry_run, args.common.format).await;
+    }
+    if !changes.is_empty() {
+        if untiering::is_asked_for(changes) {
+            // The broker's objections come first.
+            alter_configs(admin, name, changes, true).await?;
+            untiering::check(admin, name, args.yes).await?;
+        }
+        alter_configs(admin, name, changes, dry_run).await?;
+        for (key, value) in changes {
             let (change, what) = match value {
                 Some(value) => ("set", format!("set {key}={value}")),
                 None => ("unset", format!("unset {key}")),
@@ -90,7 +144,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
     }
     if let Some(number) = args.partitions {
-        let existing = cluster::partitions_of(&admin, name, &[]).await?.len();
+        let existing = cluster::partitions_of(admin, name, &[]).await?.len();
         if usize::try_from(number).is_ok_and(|number| number <= existing) {
             let existing = count(existing, "partition");
             anyhow::bail!("{name} already has {existing}; partitions can only be added");
@@ -107,7 +161,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             format!("{name} has {number} partitions"),
         )?;
     }
-    outcome.finish()
+    Ok(())
 }
 
 async fn alter_configs(

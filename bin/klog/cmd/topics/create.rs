@@ -26,7 +26,7 @@ pub struct Args {
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
     /// Set a topic config; may be given more than once
-    #[arg(short, long = "config", value_name = "KEY=VALUE", value_parser = values::key_value)]
+    #[arg(short, long = "config", value_name = "KEY=VALUE", value_parser = values::config)]
     configs: Vec<(String, String)>,
     /// Ignore topics that already exist
     #[arg(long)]

@@ -6,11 +6,11 @@ use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, ClientError, TopicListing};
 
 use super::change::TopicChange;
+use super::matching::{NameOrPattern, name_or_pattern, resolve};
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{Outcome, note};
-use crate::values;
 
 /// Delete topics with all their records
 ///
@@ -18,11 +18,12 @@ use crate::values;
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog topics delete events
-  klog topics delete old-1 old-2 --yes --if-exists")]
+  klog topics delete old-1 old-2 --yes --if-exists
+  klog topics delete 'test-.*' --dry-run")]
 pub struct Args {
-    /// The topics
-    #[arg(required = true, value_name = "NAME", value_parser = values::topic)]
-    names: Vec<TopicName>,
+    /// The topics, or regular expressions with *, +, ?, | or [
+    #[arg(required = true, value_name = "NAME", value_parser = name_or_pattern)]
+    names: Vec<NameOrPattern>,
     /// Ignore topics that do not exist
     #[arg(long)]
     if_exists: bool,
@@ -54,12 +55,13 @@ fn loss(name: &str) -> &'static str {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
+    let names = resolve(&admin, &args.names, args.if_exists).await?;
     let listed = admin.list_topics().await.map_err(explain)?;
     let known: BTreeMap<TopicName, TopicListing> =
         listed.into_iter().map(|topic| (topic.name.clone(), topic)).collect();
-    let trashed = if args.purge { in_trash(&admin, &args.names).await } else { Vec::new() };
+    let trashed = if args.purge { in_trash(&admin, &names).await } else { Vec::new() };
     let (mut existing, mut missing): (Vec<TopicName>, Vec<TopicName>) =
-        args.names.into_iter().partition(|name| known.contains_key(name));
+        names.into_iter().partition(|name| known.contains_key(name));
     missing.retain(|name| trashed.iter().all(|(trashed, _)| trashed != name));
     let mut outcome = Outcome::new(args.destroy.change.dry_run, args.common.format);
     let is_protected = |name: &TopicName| !args.internal && known[name].internal;

@@ -8,6 +8,7 @@ mod create;
 mod delete;
 mod describe;
 mod list;
+mod matching;
 mod offsets;
 mod recall;
 mod restore;

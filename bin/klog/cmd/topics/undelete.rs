@@ -1,5 +1,7 @@
 //! `klog topics undelete`
 
+use std::time::{Duration, Instant};
+
 use anyhow::anyhow;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, DeletedTopic, Trash};
@@ -11,6 +13,9 @@ use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{Outcome, Row, Rows, count, local_time, note};
 use crate::values;
+
+/// The longest wait for the markers of transactions.
+const MARKERS: Duration = Duration::from_secs(3);
 
 /// List deleted topics, or bring one back
 ///
@@ -86,10 +91,14 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let mut outcome = Outcome::new(dry_run, args.common.format);
     let change = TopicChange::new(name, "undelete");
     outcome.done(change, format!("restore {what}"), format!("restored {what}"))?;
-    if !dry_run && has_open_transactions(&admin, topic).await {
-        note(
-            "the topic has open transactions. Those that ended while it was deleted block consumers: `klog transactions hanging` finds them",
-        );
+    let began = Instant::now();
+    // The coordinators write the markers of transactions that have ended meanwhile.
+    while !dry_run && has_open_transactions(&admin, topic).await {
+        if began.elapsed() > MARKERS {
+            note("the topic has open transactions: `klog transactions list` shows them");
+            break;
+        }
+        tokio::time::sleep(MARKERS / 30).await;
     }
     outcome.finish()
 }

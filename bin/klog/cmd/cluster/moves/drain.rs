@@ -54,7 +54,7 @@ pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     if left > 0 {
         let error = anyhow::anyhow!("node {node} has got {} meanwhile", count(left, "new replica"));
         let hint = format!(
-            "`klog cluster configs --node {node} --set 'cordoned.log.dirs=*'` keeps new ones away; then drain it again"
+            "`klog cluster configs --node {node} -c 'cordoned.log.dirs=*'` keeps new ones away; then drain it again"
         );
         return Err(advise(error, hint));
     }

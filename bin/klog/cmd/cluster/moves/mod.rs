@@ -22,7 +22,7 @@ struct MoveOptions {
     /// Throttle replication to this rate, in bytes per second, from and to each node: 10MB, 64MiB
     ///
     /// The limit applies until all of the partitions have moved. In-sync replicas have no limit.
-    #[arg(long, value_name = "SIZE", value_parser = rate)]
+    #[arg(long, value_name = "SIZE", value_parser = values::rate)]
     throttle: Option<u64>,
     #[command(flatten)]
     change: Change,
@@ -42,12 +42,5 @@ impl MoveOptions {
             again: format!("{words}{throttle}"),
             undo: format!("{} --cancel", words.split(" --").next().unwrap_or(words)),
         }
-    }
-}
-
-fn rate(text: &str) -> Result<u64, String> {
-    match values::size(text)? {
-        0 => Err("nothing would be copied".to_owned()),
-        rate => Ok(rate),
     }
 }

@@ -1,72 +1,11 @@
-//! The two sides of a mirror. Each is a cluster or a folder.
-
-use std::time::Duration;
+//! The side of a mirror that is written: a cluster or a folder.
 
 use crate::cluster::{self, RefusedGroups};
 use crate::error::MirrorError;
 use crate::folder;
-use crate::job::{MirrorJob, OnNote, Place, Side};
-use crate::topic::{Groups, Partition, Piece, Positions, Topic};
-
-/// A side that is read.
-pub enum Source {
-    Cluster(cluster::Reader),
-    Folder(folder::Reader),
-}
-
-impl Source {
-    pub fn open(place: &Place, side: Side) -> Result<Source, MirrorError> {
-        Ok(match place {
-            Place::Cluster(client) => Source::Cluster(cluster::Reader::new(client, side)),
-            Place::Folder(path) => Source::Folder(folder::Reader::open(path)?),
-        })
-    }
-
-    /// The id of the cluster whose offsets the records have.
-    pub fn cluster_id(&self) -> String {
-        match self {
-            Source::Cluster(reader) => reader.cluster_id(),
-            Source::Folder(reader) => reader.cluster_id(),
-        }
-    }
-
-    /// The selected topics as they are now, and on request the offsets of groups in them.
-    pub async fn survey(&mut self, job: &MirrorJob) -> Result<(Vec<Topic>, Groups), MirrorError> {
-        let is_selected = |name: &str| job.selects(name);
-        let (topics, mut groups) = match self {
-            Source::Cluster(reader) => {
-                // Groups come first, so that none of them is ahead of the ends of the topics.
-                let groups =
-                    if job.groups { reader.groups(&*job.on_note).await? } else { Groups::new() };
-                (reader.topics(&is_selected, &*job.on_note).await?, groups)
-            }
-            Source::Folder(reader) => reader.survey(&is_selected)?,
-        };
-        groups.retain(|_, offsets| {
-            offsets.retain(|(topic, _), _| job.groups && is_selected(topic));
-            !offsets.is_empty()
-        });
-        Ok((topics, groups))
-    }
-
-    /// Reads from some of the positions. Without new records, waits up to `wait` for them.
-    pub async fn read(
-        &mut self,
-        from: &Positions,
-        wait: Duration,
-    ) -> Result<Vec<Piece>, MirrorError> {
-        match self {
-            Source::Cluster(reader) => reader.read(from, wait).await,
-            Source::Folder(reader) => {
-                let pieces = reader.read(from)?;
-                if pieces.is_empty() {
-                    tokio::time::sleep(wait).await;
-                }
-                Ok(pieces)
-            }
-        }
-    }
-}
+use crate::job::{MirrorJob, OnNote, Place};
+use crate::source::Source;
+use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic};
 
 /// Whether a target may be changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,7 +24,7 @@ impl Target {
     /// Reads the state of the mirror. With [`Access::Write`], no other mirror writes afterwards.
     pub async fn open(
         job: &MirrorJob,
-        source: &Source,
+        source: &Source<'_>,
         access: Access,
     ) -> Result<Target, MirrorError> {
         let cluster_id = source.cluster_id();
@@ -104,10 +43,10 @@ impl Target {
     pub async fn prepare(
         &mut self,
         topics: &[Topic],
-        on_note: &OnNote,
+        job: &MirrorJob,
     ) -> Result<Positions, MirrorError> {
         match self {
-            Target::Cluster(writer) => writer.prepare(topics, on_note).await,
+            Target::Cluster(writer) => writer.prepare(topics, job).await,
             Target::Folder(writer) => Ok(writer.prepare(topics)?),
         }
     }
@@ -138,7 +77,7 @@ impl Target {
 
     /// The source's groups with the offsets of the target.
     pub fn translate_groups(&self, mut groups: Groups) -> Groups {
-        groups.retain(|_, offsets| {
+        groups.retain(|_, Group { offsets, .. }| {
             offsets.retain(|partition, committed| {
                 // Epochs count the leaders of one cluster.
                 committed.leader_epoch = None;
@@ -159,9 +98,7 @@ impl Target {
         on_note: &OnNote,
     ) -> Result<RefusedGroups, MirrorError> {
         match self {
-            Target::Cluster(writer) => {
-                cluster::commit_groups(writer.admin(), groups, on_note).await
-            }
+            Target::Cluster(writer) => writer.commit_groups(groups, on_note).await,
             Target::Folder(writer) => {
                 writer.store_groups(groups)?;
                 Ok(RefusedGroups::default())

@@ -1,0 +1,154 @@
+//! Runs the command of `--exec` for one record, in a process group that never outlives klog.
+
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use klog_client::ShareRecord;
+use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::{Child, Command};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+/// Leads the group. Its stdin ends without a line if klog dies, also by kill -9.
+const GUARD: &str = "trap '' TERM INT HUP; read -r _ || kill -KILL 0";
+/// The time to finish after klog is asked to stop, and again between SIGTERM and SIGKILL. Both fit into
+/// the five seconds after which klog aborts.
+const GRACE: Duration = Duration::from_millis(1800);
+/// Keys and headers may fill so much of the environment. Linux allows 128 KiB for one variable.
+const ENVIRONMENT_BYTES: usize = 64 << 10;
+/// `EX_TEMPFAIL`.
+const TRY_AGAIN: i32 = 75;
+
+/// The end of a job. Only the first three are its verdict on the record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    Succeeded,
+    TriesAgain,
+    Failed(ExitStatus),
+    /// By this signal.
+    Killed(i32),
+    TimedOut,
+    /// The shell cannot run the command.
+    NotRun(ExitStatus),
+    /// klog has ended the job, because it stops.
+    Stopped,
+}
+
+impl Ending {
+    fn of(status: ExitStatus) -> Ending {
+        match status.code() {
+            Some(0) => Ending::Succeeded,
+            Some(TRY_AGAIN) => Ending::TriesAgain,
+            Some(126 | 127) => Ending::NotRun(status),
+            // A shell reports the signal that has ended its child so.
+            Some(code @ 129..=192) => Ending::Killed(code - 128),
+            Some(_) => Ending::Failed(status),
+            None => Ending::Killed(status.signal().unwrap_or(0)),
+        }
+    }
+}
+
+/// Dropping it kills its processes.
+pub struct Job {
+    guard: Child,
+    group: Pid,
+    shell: Child,
+}
+
+impl Job {
+    /// # Errors
+    /// If `sh` does not start.
+    pub fn start(command: &str, held: &ShareRecord) -> anyhow::Result<Job> {
+        let mut guard = Command::new("sh");
+        guard.args(["-c", GUARD]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        let guard = guard.process_group(0).spawn().context("cannot start sh")?;
+        let group = guard.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
+        let group = group.context("sh has ended at once")?;
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-c", command])
+            .stdin(Stdio::piped())
+            .process_group(group.as_raw_nonzero().get());
+        describe(&mut shell, held);
+        let mut shell = shell.spawn().context("cannot start sh")?;
+        if let Some(mut stdin) = shell.stdin.take() {
+            let value = held.record.value.clone().unwrap_or_default();
+            // The command need not read its input.
+            tokio::spawn(async move { drop(stdin.write_all(&value).await) });
+        }
+        Ok(Job { guard, group, shell })
+    }
+
+    /// Waits for the job. Ends it after `limit`, or soon after `stop`.
+    pub async fn finish(mut self, limit: Option<Duration>, stop: CancellationToken) -> Ending {
+        let ending = tokio::select! {
+            biased;
+            Ok(status) = self.shell.wait() => {
+                self.dismiss_guard().await;
+                return Ending::of(status);
+            }
+            () = sleep(limit.unwrap_or_default()), if limit.is_some() => Ending::TimedOut,
+            () = async { stop.cancelled().await; sleep(GRACE).await } => Ending::Stopped,
+        };
+        // Signals fail only if all processes have ended.
+        let (_, deadline) = (kill_process_group(self.group, Signal::TERM), Instant::now() + GRACE);
+        drop(tokio::time::timeout_at(deadline, self.shell.wait()).await);
+        self.dismiss_guard().await;
+        while test_kill_process_group(self.group).is_ok() {
+            if Instant::now() >= deadline {
+                let _ = kill_process_group(self.group, Signal::KILL);
+                break;
+            }
+            sleep(GRACE / 100).await;
+        }
+        drop(self.shell.wait().await);
+        ending
+    }
+
+    async fn dismiss_guard(&mut self) {
+        if let Some(mut stdin) = self.guard.stdin.take() {
+            // The job may have killed its whole group.
+            drop(stdin.write_all(b"\n").await);
+        }
+        drop(self.guard.wait().await);
+    }
+}
+
+/// Sets the variables of a record. A key or header that no variable can hold is left out.
+fn describe(shell: &mut Command, held: &ShareRecord) {
+    let record = &held.record;
+    let inherited = std::env::vars_os().map(|(name, _)| name);
+    for name in
+        inherited.filter(|it| it == "KLOG_KEY" || it.as_bytes().starts_with(b"KLOG_HEADER_"))
+    {
+        shell.env_remove(name);
+    }
+    shell.env("KLOG_TOPIC", record.topic.as_str());
+    shell.env("KLOG_PARTITION", record.partition.to_string());
+    shell.env("KLOG_OFFSET", record.offset.to_string());
+    shell.env("KLOG_DELIVERIES", held.deliveries.to_string());
+    let letter = |it: &u8| if it.is_ascii_alphanumeric() { it.to_ascii_uppercase() } else { b'_' };
+    let headers = record.headers.iter().map(|klog_client::Header { key: name, value }| {
+        let name = String::from_iter(name.iter().map(letter).map(char::from));
+        (format!("KLOG_HEADER_{name}"), value)
+    });
+    let mut room = ENVIRONMENT_BYTES;
+    for (name, value) in [("KLOG_KEY".to_owned(), &record.key)].into_iter().chain(headers) {
+        let Some(value) = value else { continue };
+        match room.checked_sub(name.len() + value.len()).filter(|_| !value.contains(&0)) {
+            Some(left) => {
+                room = left;
+                shell.env(name, OsStr::from_bytes(value));
+            }
+            None => tracing::warn!(
+                offset = record.offset,
+                "{name:.60} is not set: it is too long, or has a zero byte"
+            ),
+        }
+    }
+}

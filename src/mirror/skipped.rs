@@ -1,0 +1,53 @@
+//! The topics and groups that a mirror has given up, so that it goes on with the others.
+
+use std::collections::BTreeMap;
+
+use klog_base::TopicName;
+
+use crate::error::MirrorError;
+
+#[derive(Default)]
+pub struct Skipped {
+    /// By the name on either side.
+    topics: BTreeMap<TopicName, MirrorError>,
+    groups: BTreeMap<String, MirrorError>,
+}
+
+impl Skipped {
+    /// Keeps the failure of a single topic.
+    ///
+    /// # Errors
+    /// Any other failure.
+    pub fn add(&mut self, error: MirrorError) -> Result<(), MirrorError> {
+        let Some(topic) = error.topic().filter(|it| !self.has(it)) else { return Err(error) };
+        self.topics.insert(topic.clone(), error);
+        Ok(())
+    }
+
+    pub fn add_group(&mut self, group: String, error: MirrorError) {
+        self.groups.insert(group, error);
+    }
+
+    pub fn has(&self, topic: &str) -> bool {
+        self.topics.contains_key(topic)
+    }
+
+    pub fn has_topics(&self) -> bool {
+        !self.topics.is_empty()
+    }
+
+    pub fn failures(&self) -> impl Iterator<Item = &MirrorError> {
+        self.topics.values().chain(self.groups.values())
+    }
+
+    /// # Errors
+    /// All failures, with the one that has `ended` the mirror as the last.
+    pub fn finish(self, ended: Result<(), MirrorError>) -> Result<(), MirrorError> {
+        let all = self.topics.into_values().chain(self.groups.into_values()).chain(ended.err());
+        let mut all = Vec::from_iter(all);
+        match all.len() {
+            0 | 1 => all.pop().map_or(Ok(()), Err),
+            _ => Err(MirrorError::Several(all)),
+        }
+    }
+}
