@@ -30,10 +30,10 @@ pub use messages::{
     count, host_port, millis, quoted, repair_command, shortened, size, with_causes,
 };
 pub use parallel::{in_parallel, threads_each};
-pub use printable::{printable, printable_message};
+pub use printable::{escape_for_terminal, escape_json, is_inert, printable, printable_message};
 pub use properties::{Property, parse_properties};
 pub use protection::Protection;
-pub use secret::Secret;
+pub use secret::{HIDDEN, Secret, is_secret, unless_secret};
 pub use sort::Order;
 pub use text_file::{NotText, decode_properties, decode_text};
 pub use times::{ms_text, utc_time};

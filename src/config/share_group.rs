@@ -6,6 +6,10 @@ use super::broker::BrokerConfig;
 
 /// The config by which a topic accepts dead letters.
 pub const DEAD_LETTERS_ENABLED: &str = "errors.deadletterqueue.group.enable";
+/// The group config that names the topic for dead letters.
+pub const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+/// The group config that puts keys and values into dead letters.
+pub const DEAD_LETTER_COPIES: &str = "errors.deadletterqueue.copy.record.enable";
 
 /// Where a group begins to read a topic.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -69,7 +73,7 @@ impl BrokerConfig {
             |name: &str| i32::try_from(self.group_number(overrides, name)).unwrap_or(i32::MAX);
         let text = |name: &str| overrides.get(name).map_or("", |value| value.trim());
         let is = |name: &str, word: &str| text(name).eq_ignore_ascii_case(word);
-        let dead_letter_topic = text("errors.deadletterqueue.topic.name");
+        let dead_letter_topic = text(DEAD_LETTER_TOPIC);
         ShareGroupConfig {
             session_timeout_ms: number("share.session.timeout.ms"),
             heartbeat_interval_ms: number("share.heartbeat.interval.ms"),
@@ -83,7 +87,7 @@ impl BrokerConfig {
             read_committed: is("share.isolation.level", "read_committed"),
             dead_letter_topic: (!dead_letter_topic.is_empty())
                 .then(|| dead_letter_topic.to_owned()),
-            copies_dead_letters: is("errors.deadletterqueue.copy.record.enable", "true"),
+            copies_dead_letters: is(DEAD_LETTER_COPIES, "true"),
         }
     }
 }

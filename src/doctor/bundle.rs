@@ -6,7 +6,7 @@ use klog_client::{
 };
 use klog_survey::lag::Group;
 use klog_survey::probe::Probe;
-use klog_survey::settings::is_secret;
+use klog_base::is_secret;
 use serde_json::{Map, Value, json};
 
 use super::facts::{Cluster, Facts};

@@ -111,7 +111,7 @@ pub trait Disk: Send + Sync + Debug {
         }
     }
 
-    /// Writes a whole file in place, without a sync.
+    /// Writes a whole file in place, without a sync. Replaces a symbolic link.
     ///
     /// # Errors
     /// The file may be written in part.

@@ -19,7 +19,7 @@ use std::time::Instant;
 
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
-pub use real::RealDisk;
+pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
 pub use tasks::Tasks;
 

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io::{self, IoSlice};
 use std::os::fd::{AsFd, BorrowedFd};
-use std::os::unix::fs::DirBuilderExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,6 +13,15 @@ use super::disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 use super::lock::{self, FolderLock, LockError};
 use super::{Clock, Entropy};
 use klog_base::{Millis, Order as _};
+
+/// Options that create a file for reading and writing, and refuse a symbolic link. They are for
+/// files whose names klog chooses: a link in such a place would redirect the write.
+pub fn own_file() -> fs::OpenOptions {
+    let mut options = File::options();
+    options.read(true).write(true).create(true).truncate(false);
+    options.custom_flags(rustix::fs::OFlags::NOFOLLOW.bits() as i32);
+    options
+}
 
 #[derive(Clone, Copy, Debug)]
 pub struct RealDisk;
@@ -26,6 +35,15 @@ impl Disk for RealDisk {
             .create(mode == OpenMode::Create)
             .truncate(false);
         Ok(Arc::new(RealFile(options.open(path)?)))
+    }
+
+    fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<Arc<dyn DiskFile>> {
+        if path.is_symlink() {
+            fs::remove_file(path)?;
+        }
+        let file = own_file().truncate(true).open(path)?;
+        file.write_all_at(bytes, 0)?;
+        Ok(Arc::new(RealFile(file)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

@@ -58,25 +58,3 @@ pub fn is_denied(error: &ClientError) -> bool {
         )
     )
 }
-
-/// Whether a config must stay out of files. Brokers hide the secrets that they know of; the name
-/// and a password in a URL give away others.
-pub fn is_secret(key: &str, value: &str) -> bool {
-    const ENDINGS: [&str; 6] = ["password", "secret", ".key", "jaas.config", ".token", "user.info"];
-    let authority = value.split_once("://").and_then(|(_, rest)| rest.split('/').next());
-    ENDINGS.iter().any(|ending| key.ends_with(ending))
-        || authority.is_some_and(|authority| authority.contains('@'))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn secrets_show_in_names_and_urls() {
-        assert!(is_secret("listener.name.a.ssl.key.password", "x"));
-        assert!(is_secret("plugin.url", "https://alice:pw@example.org/keys"));
-        assert!(!is_secret("plugin.url", "https://example.org/@keys"));
-        assert!(!is_secret("ssl.keystore.location", "/etc/klog/node.p12"));
-    }
-}

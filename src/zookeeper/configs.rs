@@ -36,7 +36,7 @@ pub fn read(znodes: &Znodes, cluster: &mut OldCluster) -> Result<(), InvalidZnod
     for id in znodes.children("/config/brokers") {
         let configs = configs_in(znodes, &format!("/config/brokers/{id}"))?;
         let (encrypted, plain): (BTreeMap<_, _>, _) =
-            configs.into_iter().partition(|(key, _)| is_secret(key));
+            configs.into_iter().partition(|(key, _)| is_encrypted(key));
         let of_broker = if id == DEFAULT { "all brokers".into() } else { format!("broker {id}") };
         cluster.left_out.extend(encrypted.keys().map(|key| {
             format!("{key} of {of_broker}: Kafka encrypted it, so set it in the config file")
@@ -66,7 +66,7 @@ fn add_configs(
     }));
 }
 
-fn is_secret(key: &str) -> bool {
+fn is_encrypted(key: &str) -> bool {
     key.ends_with("password")
         || key.ends_with("sasl.jaas.config")
         || key.ends_with("ssl.keystore.key")

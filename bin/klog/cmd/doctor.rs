@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -96,11 +96,16 @@ fn wording(client: &ClientArgs) -> Wording {
 }
 
 fn save(path: &Path, bundle: &serde_json::Value) -> anyhow::Result<()> {
-    let text = serde_json::to_string_pretty(bundle)? + "\n";
+    let mut text = (serde_json::to_string_pretty(bundle)? + "\n").into_bytes();
+klog_base::escape_json(&mut text, 0);
     // Names of users, hosts and topics are no secrets, but not for everybody either.
     let file =
         std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
-    file.and_then(|mut file| file.write_all(text.as_bytes()))
+    let written = file.and_then(|mut file| {
+if file.metadata()?.is_file() { file.set_permissions(std::fs::Permissions::from_mode(0o600))?; }
+file.write_all(&text)
+});
+written
         .with_context(|| format!("cannot write {}", path.display()))
 }
 

@@ -256,20 +256,12 @@ impl Row for Property {
 }
 
 /// A key that klog does not know may be a misspelt password.
-fn is_secret(key: &str, value: &str) -> bool {
+fn is_hidden(key: &str, value: &str) -> bool {
     let is_known = klog_registry::client::is_supported(key);
     let entry = [(key.to_owned(), value.to_owned())];
     let problems = if is_known { None } else { shared_properties(Role::Admin, &entry).err() };
-    if problems.iter().flatten().any(|it| matches!(it, PropertyError::Unknown { .. })) {
-        return true;
-    }
-    let key = key.to_ascii_lowercase();
-    let parts =
-        ["pass", "secret", "jaas", ".config", "user.info", "token", "credential", ".key.pem"];
-    let is_place = key.ends_with(".url") || key.ends_with(".location");
-    (!is_place && (parts.iter().any(|part| key.contains(part)) || key.ends_with(".key")))
-        || ["PRIVATE KEY", "password="].iter().any(|part| value.contains(part))
-        || (value.contains("://") && value.contains('@'))
+    problems.iter().flatten().any(|it| matches!(it, PropertyError::Unknown { .. }))
+        || klog_base::is_secret(key, value)
 }
 
 fn entries_in(file: &Path) -> anyhow::Result<Vec<(String, String)>> {
@@ -282,7 +274,7 @@ fn entries_in(file: &Path) -> anyhow::Result<Vec<(String, String)>> {
 fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
     let entries = entries_in(file)?;
     let property = |(key, value): (String, String)| {
-        let value = (!is_secret(&key, &value)).then(|| value.trim().to_owned());
+        let value = (!is_hidden(&key, &value)).then(|| value.trim().to_owned());
         Property { key, value }
     };
     Ok(entries.into_iter().map(property).collect())

@@ -47,7 +47,7 @@ struct Change<'a, D> {
 impl Outcome {
     /// With `dry_run` each line says what would be done.
     pub fn new(dry_run: bool, format: ListFormat) -> Outcome {
-        Outcome { dry_run, format, out: Stdout::new(), failures: Failures::default() }
+        Outcome { dry_run, format, out: Stdout::of(format), failures: Failures::default() }
     }
 
     /// Prints a success: `would delete topic t`, `deleted topic t`, or `done` as JSON.

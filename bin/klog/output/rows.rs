@@ -79,7 +79,7 @@ impl<R: Row> Rows<R> {
             rows_per_table: usize::MAX,
             is_empty: true,
             titled: false,
-            out: Stdout::new(),
+            out: Stdout::of(format),
         }
     }
 

@@ -1,11 +1,12 @@
 //! stdout, written in large pieces. A closed pipe ends the command without a message.
 
 use std::fs::File;
-use std::io::{ErrorKind, Write as _};
+use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
 
 use anyhow::Context as _;
 
+use super::ListFormat;
 use crate::exit::Ended;
 
 /// Buffered bytes before a write.
@@ -16,13 +17,32 @@ pub struct Stdout {
     waiting: Vec<u8>,
     // std's stdout searches all bytes for line ends, which takes time.
     file: Option<File>,
+    escape: fn(&mut Vec<u8>, usize),
 }
 
 impl Stdout {
     /// An empty buffer.
     pub fn new() -> Stdout {
         let own = std::io::stdout().as_fd().try_clone_to_owned();
-        Stdout { waiting: Vec::with_capacity(PIECE), file: own.ok().map(File::from) }
+        Stdout { waiting: Vec::with_capacity(PIECE), file: own.ok().map(File::from), escape: |_, _| {} }
+    }
+
+    /// For JSON, whose strings get the escapes of [`klog_base::escape_json`].
+    pub fn json() -> Stdout {
+        Stdout { escape: klog_base::escape_json, ..Stdout::new() }
+    }
+
+    /// For bytes from outside: a terminal gets their controls escaped, a pipe or file the bytes.
+    pub fn raw() -> Stdout {
+        match std::io::stdout().is_terminal() {
+            true => Stdout { escape: klog_base::escape_for_terminal, ..Stdout::new() },
+            false => Stdout::new(),
+        }
+    }
+
+    /// For a list in this format. The caller escapes the cells of the other formats.
+    pub fn of(format: ListFormat) -> Stdout {
+        if format == ListFormat::Json { Stdout::json() } else { Stdout::new() }
     }
 
     /// The buffer, for writing; [`Self::spill`] or [`Self::flush`] must follow.
@@ -43,6 +63,7 @@ impl Stdout {
     /// # Errors
     /// [`Ended::BrokenPipe`] if the reader has closed the pipe, else the failure itself.
     pub fn flush(&mut self) -> anyhow::Result<()> {
+(self.escape)(&mut self.waiting, 0);
         let written = match &mut self.file {
             Some(file) => file.write_all(&self.waiting),
             None => std::io::stdout().write_all(&self.waiting),

@@ -142,7 +142,7 @@ fn read_only((name, value): (String, String)) -> DescribeConfigsResourceResult {
 }
 
 fn result(entry: ConfigEntry) -> DescribeConfigsResourceResult {
-    let is_sensitive = entry.is_sensitive();
+    let is_sensitive = entry.is_sensitive;
     let synonyms = entry.synonyms.into_iter().map(|(name, value, source)| DescribeConfigsSynonym {
         name,
         value: value.map(Into::into),

@@ -2,7 +2,7 @@
 //! reason. Entries of a file that several clients share go through
 //! [`shared_properties`](super::shared_properties) first.
 
-use super::security::{SecurityProperties, is_secret};
+use super::security::SecurityProperties;
 use super::supported::{Setter, check_producer, supported};
 use super::unsupported::{SECURITY, UNSUPPORTED};
 use super::{ClientConfig, ConsumerConfig, ProducerConfig};
@@ -161,7 +161,7 @@ impl ConsumerConfig {
 }
 
 pub(super) fn bad_value(name: &str, value: &str, wanted: &'static str) -> PropertyError {
-    let value = if is_secret(name, value) { HIDDEN } else { value };
+    let value = if klog_base::is_secret(name, value) { HIDDEN } else { value };
     PropertyError::BadValue { name: name.into(), value: value.into(), wanted }
 }
 

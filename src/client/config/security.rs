@@ -285,13 +285,6 @@ pub(super) const SECURITY: &[(&[&str], Setter)] = &[
     (&["sasl.password"], sasl(set!(password = secret))),
 ];
 
-/// Whether no message may show the value of a property.
-pub(super) fn is_secret(name: &str, value: &str) -> bool {
-    const ENDS: [&str; 7] =
-        ["password", "secret", "jaas.config", ".key", ".pem", ".chain", ".certificates"];
-    ENDS.iter().any(|end| name.ends_with(end)) || value.contains("-----BEGIN ")
-}
-
 #[cfg(test)]
 #[path = "security_tests.rs"]
 mod tests;

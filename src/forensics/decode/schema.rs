@@ -81,7 +81,7 @@ fn fields(
             let start = out.len();
             value(out, field, false, form, input)?;
             if form.secrets == Secrets::Hidden
-                && is_secret(schema, field, &out[previous])
+                && is_hidden(schema, field, &out[previous], &out[start..])
                 && !out.ends_with(b"null")
             {
                 out.truncate(start);
@@ -99,13 +99,12 @@ fn fields(
 }
 
 /// `previous` is the JSON of the field before: for the value of a config, its name.
-fn is_secret(schema: &Schema, field: &Field, previous: &[u8]) -> bool {
-    const WORDS: [&str; 5] = ["password", "secret", "passphrase", "jaas", ".key\""];
+fn is_hidden(schema: &Schema, field: &Field, previous: &[u8], own: &[u8]) -> bool {
     match (schema.name, field.name) {
         ("UserScramCredentialRecord", "salt" | "stored_key" | "server_key") => true,
         ("ConfigRecord", "value") => {
-            let name = String::from_utf8_lossy(previous).to_lowercase();
-            WORDS.iter().any(|word| name.contains(word))
+            let name = String::from_utf8_lossy(previous);
+            klog_base::is_secret(name.trim_end_matches('"'), &String::from_utf8_lossy(own))
         }
         _ => false,
     }

@@ -205,8 +205,7 @@ fn escape(value: &str) -> String {
 
 /// Writes a file with passwords.
 fn write_private(path: &Path, text: &str) -> Result<(), LayoutError> {
-    let mut options = std::fs::OpenOptions::new();
-    let file = options.write(true).create(true).truncate(true).mode(0o600).open(path);
+    let file = klog_os::own_file().truncate(true).mode(0o600).open(path);
     let written = file.and_then(|mut file| {
         file.set_permissions(Permissions::from_mode(0o600))?;
         file.write_all(text.as_bytes())

@@ -166,7 +166,7 @@ fn create_folder(root: &Path, folder: &Path) -> io::Result<()> {
 }
 
 fn lock(folder: &Path) -> io::Result<File> {
-    let file = File::options().create(true).truncate(false).write(true).open(folder.join(LOCK))?;
+    let file = klog_os::own_file().open(folder.join(LOCK))?;
     let deadline = Instant::now() + LOCK_TIMEOUT;
     loop {
         match file.try_lock() {

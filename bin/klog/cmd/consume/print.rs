@@ -10,7 +10,7 @@ use super::filter::Filter;
 use crate::exit::advise;
 use crate::output::{Stdout, count, is_narrow, local_time, message, note, table};
 use crate::schemas::{Decoder, is_framed};
-use klog_base::printable;
+use klog_base::{escape_for_terminal, is_inert, printable};
 use klog_query::{Query, QueryInput};
 use klog_text::{Plain, RecordView, Template, write_json};
 
@@ -44,6 +44,8 @@ pub struct Printer {
     failed_queries: u64,
     left: u64,
     out: Stdout,
+    /// Whether records with controls are escaped. Other lines keep the colours of a template.
+    escapes_lines: bool,
 }
 
 impl Printer {
@@ -57,7 +59,13 @@ impl Printer {
         Printer {
             owes_hint: decoder.is_none() && std::io::stdout().is_terminal(),
             left: max_records.unwrap_or(u64::MAX),
-            out: Stdout::new(),
+            out: match &style {
+Style::Json => Stdout::json(),
+Style::Selection { raw: false, delimiter, .. } if is_inert(delimiter) => Stdout::json(),
+Style::Selection { .. } => Stdout::raw(),
+Style::Plain(_) | Style::Template(..) | Style::Table(_) => Stdout::new(),
+},
+escapes_lines: matches!(style, Style::Plain(_) | Style::Template(..)) && std::io::stdout().is_terminal(),
             scratch: Vec::new(),
             failed_queries: 0,
             style,
@@ -121,6 +129,7 @@ impl Printer {
             }
         }
         self.left -= 1;
+let start = self.out.buffer().len();
         match &mut self.style {
             Style::Plain(plain) => plain.write(self.out.buffer(), record),
             Style::Template(template, null) => template.write(self.out.buffer(), record, null),
@@ -136,6 +145,7 @@ impl Printer {
                 }
             }
         }
+if self.escapes_lines && has_controls(record) { escape_for_terminal(self.out.buffer(), start); }
         self.out.spill()
     }
 
@@ -182,6 +192,11 @@ impl Printer {
         }
         self.out.flush()
     }
+}
+
+fn has_controls(record: &RecordView<'_>) -> bool {
+    let headers = record.headers.iter().flat_map(|(key, value)| [Some(*key), *value]);
+    !headers.chain([record.key, record.value]).flatten().all(is_inert)
 }
 
 const HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];

@@ -46,7 +46,7 @@ impl RecordPrinter {
     pub fn new(format: ListFormat, most: Option<u64>) -> RecordPrinter {
         RecordPrinter {
             format,
-            out: Stdout::new(),
+            out: if format == ListFormat::Plain { Stdout::raw() } else { Stdout::of(format) },
             rows: Vec::new(),
             title: None,
             titled: false,

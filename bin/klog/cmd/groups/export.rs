@@ -37,7 +37,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             return Err(refusal::refused(&admin, &group, error).await);
         }
     }
-    let mut out = Stdout::new();
+    let mut out = Stdout::json();
     for group in names {
         let kind = share::is_share_group(&admin, &group).await.then_some("share");
         for ((topic, partition), committed) in

@@ -136,7 +136,7 @@ pub async fn get(args: GetArgs) -> anyhow::Result<()> {
             (None, id, found.with_context(|| format!("cannot read schema {id}"))?)
         }
     };
-    let mut out = Stdout::new();
+    let mut out = Stdout::of(args.common.format);
     if args.common.format == ListFormat::Json {
         let (subject, version) = place.unzip();
         let id = if let SchemaId::Number(id) = id { Some(id) } else { None };

@@ -147,7 +147,7 @@ pub async fn check(args: CheckArgs) -> anyhow::Result<()> {
         _ if reasons.is_empty() => vec![format!("{path} is compatible with {named}")],
         _ => reasons.iter().map(|reason| printable(reason.as_bytes())).collect(),
     };
-    let mut out = Stdout::new();
+    let mut out = Stdout::of(args.common.format);
     out.buffer().extend((lines.join("\n") + "\n").bytes());
     out.flush()?;
     if !reasons.is_empty() {

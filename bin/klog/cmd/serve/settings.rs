@@ -148,7 +148,7 @@ pub fn print(config: &BrokerConfig) -> anyhow::Result<()> {
     for Key { name, doc, .. } in BrokerConfig::keys() {
         rows.push(Setting {
             key: name,
-            value: config.get(name),
+            value: config.get(name).map(|it| klog_base::unless_secret(name, &it).to_owned()),
             source: config.source(name).to_string(),
             documentation: doc,
         })?;

@@ -54,6 +54,8 @@ pub struct ConfigEntry {
     /// All values from all sources. The first one is in effect.
     pub synonyms: Vec<SourcedValue>,
     pub kind: Option<Kind>,
+    /// Whether the value may be a secret.
+    pub is_sensitive: bool,
     /// Whether a change needs a restart.
     pub read_only: bool,
     /// The documentation.
@@ -63,10 +65,15 @@ pub struct ConfigEntry {
 impl ConfigEntry {
     /// Makes an entry from all values of a config. The first one is in effect.
     fn new(name: ByteString, kind: Option<Kind>, mut values: Vec<SourcedValue>) -> ConfigEntry {
-        let is_secret = matches!(kind, None | Some(Kind::Password));
+        let mut texts = values.iter().filter_map(|(_, value, _)| value.as_deref());
+let is_sensitive = match kind {
+None | Some(Kind::Password) => true,
+Some(Kind::String | Kind::List) => texts.any(|it| klog_base::is_secret(&name, it)),
+Some(_) => false,
+};
         for (_, value, _) in &mut values {
             *value = match (value.take(), kind) {
-                (Some(value), Some(kind)) if !is_secret => Some(normal(kind, &value).into_owned()),
+                (Some(value), Some(kind)) if !is_sensitive => Some(normal(kind, &value).into_owned()),
                 _ => None,
             };
         }
@@ -80,7 +87,7 @@ impl ConfigEntry {
             source,
             synonyms: values,
             kind,
-            read_only: false,
+is_sensitive, read_only: false,
             doc: STORED_DOC,
         }
     }
@@ -88,11 +95,6 @@ impl ConfigEntry {
     fn of(name: &'static str, key: &Key, values: Vec<SourcedValue>) -> ConfigEntry {
         let entry = ConfigEntry::new(ByteString::from_static(name), Some(key.kind), values);
         ConfigEntry { doc: key.doc, ..entry }
-    }
-
-    /// Whether the value may be a secret.
-    pub fn is_sensitive(&self) -> bool {
-        matches!(self.kind, None | Some(Kind::Password))
     }
 }
 
