@@ -3,6 +3,8 @@
 
 pub use klog_node::authorization::*;
 
+use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC};
+use klog_base::ErrorCode;
 use klog_node::Call;
 use klog_node::dispatch::Handler;
 use klog_server::Reply;
@@ -17,6 +19,11 @@ pub trait Guarded: Request {
     fn repetitions(&self) -> usize {
         0
     }
+}
+
+/// The check before a topic that a client causes to exist, through whichever API.
+pub fn check_creation(access: &Access, name: &str) -> Result<Pass, ErrorCode> {
+    access.check_either(CREATE_ANY_TOPIC, CREATE_TOPIC, name)
 }
 
 /// Puts a request's guard in front of its handler.

@@ -69,9 +69,11 @@ apis! { $
         (guarded DESCRIBE_TOPIC_CONFIGS = DescribeConfigs Topic,
         DESCRIBE_GROUP_CONFIGS = DescribeConfigs Group,
         DESCRIBE_CLUSTER_CONFIGS = DescribeConfigs Cluster);
+    // The last two are for the dead letters of a group.
     alter_configs::AlterConfigsRequest, 0..=2, Forwarded,
         (guarded ALTER_TOPIC_CONFIGS = AlterConfigs Topic, ALTER_GROUP_CONFIGS = AlterConfigs Group,
-        ALTER_CLUSTER_CONFIGS = AlterConfigs Cluster);
+        ALTER_CLUSTER_CONFIGS = AlterConfigs Cluster, WRITE_DEAD_LETTERS = Write Topic,
+        COPY_DEAD_LETTERS = Read Group);
     alter_replica_log_dirs::AlterReplicaLogDirsRequest, 1..=2, Brokers,
         (guarded ALTER_LOG_DIRS = Alter Cluster);
     describe_log_dirs::DescribeLogDirsRequest, 1..=5, Brokers, (needs Describe Cluster);
@@ -174,10 +176,9 @@ apis! { $
         (guarded ALTER_SHARE_OFFSETS = Read Group, ALTER_SHARE_OFFSET = Read Topic);
     delete_share_group_offsets::DeleteShareGroupOffsetsRequest, 0..=0, Brokers,
         (guarded DELETE_SHARE_OFFSETS = Delete Group, DELETE_SHARE_OFFSET = Read Topic);
-    // To create the internal topics of a topology, one of the last two is enough.
+    // The internal topics of a topology pass the guard of CreateTopics.
     streams_group_heartbeat::StreamsGroupHeartbeatRequest, 0..=1, Brokers,
-        (guarded STREAMS_HEARTBEAT = Read Group, USE_IN_TOPOLOGY = Describe Topic,
-        CREATE_ANY_FOR_TOPOLOGY = Create Cluster, CREATE_FOR_TOPOLOGY = Create Topic);
+        (guarded STREAMS_HEARTBEAT = Read Group, USE_IN_TOPOLOGY = Describe Topic);
     streams_group_describe::StreamsGroupDescribeRequest, 0..=1, Brokers,
         (guarded DESCRIBE_STREAMS = Describe Group, DESCRIBE_TOPOLOGY = Describe Topic);
     streams_group_topology_description_update::StreamsGroupTopologyDescriptionUpdateRequest, 0..=0,

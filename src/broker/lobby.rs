@@ -1,7 +1,7 @@
 //! Serves the listener of a controller that takes no part in a quorum yet. It tells others whether it
 //! is empty, and notices when the nodes of a cluster call it.
 
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::time::Instant;
 
 use bytes::{Bytes, BytesMut};
@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 
 use klog_api::APIS;
 use klog_auth::Principal;
-use klog_base::Cursor;
+use klog_base::{Cursor, ErrorCode};
 use klog_config::BrokerConfig;
 use klog_net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
 use klog_node::{Authorizer, Served};
@@ -24,7 +24,7 @@ use klog_wire::begin_quorum_epoch::BeginQuorumEpochRequest;
 use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 use klog_wire::fetch::FetchRequest;
 use klog_wire::vote::VoteRequest;
-use klog_wire::{Request, RequestHeader, decode_client_id};
+use klog_wire::{Fields, Request, RequestHeader, decode_client_id};
 
 /// The requests that count here are small.
 const MAX_BYTES: usize = 64 << 10;
@@ -57,6 +57,7 @@ struct Shared {
     facts: NodeFacts,
     calls: mpsc::Sender<Called>,
     memory: MemoryPool,
+warned: Once,
 }
 
 impl Lobby {
@@ -76,7 +77,7 @@ impl Lobby {
             says,
             facts,
             calls: sender,
-            memory: MemoryPool::new(None),
+            memory: MemoryPool::new(None), warned: Once::new(),
         });
         let mut accepting = JoinSet::new();
         for listener in listeners {
@@ -148,8 +149,21 @@ impl Shared {
         if key == ApiVersionsRequest::API.key {
             return frame::<ApiVersionsRequest>(&api_versions().into(), version, id).ok();
         }
+        // Without metadata there are no ACLs, so only super users count as nodes.
+        let is_node = self.authorizer.as_ref().is_none_or(|it| it.is_super_user(client));
         if key == DescribeClusterRequest::API.key {
-            return frame::<DescribeClusterRequest>(&self.description().into(), version, id).ok();
+            let response = match is_node {
+                true => self.description(),
+                false => Fields::failed(ErrorCode::ClusterAuthorizationFailed),
+            };
+            return frame::<DescribeClusterRequest>(&response.into(), version, id).ok();
+        }
+        if !is_node {
+            self.warned.call_once(|| {
+                let api = served.api.name;
+                tracing::warn!(%client, api, "ignored a request during the start; nodes must be in super.users");
+            });
+            return None;
         }
         let decoded = match key {
             _ if key == VoteRequest::API.key => decode::<VoteRequest>,
@@ -162,11 +176,9 @@ impl Shared {
             QuorumRequest::Vote(vote) => (vote.candidate.id, None),
             QuorumRequest::Fetch(fetch) => (fetch.replica.id, None),
             QuorumRequest::BeginQuorumEpoch { leader, endpoints, voter, .. } => {
-                // This node will log in at the address, so it takes one only from a node.
-                let is_node = self.authorizer.as_ref().is_none_or(|it| it.is_super_user(client));
                 let is_meant = voter.is_none_or(|voter| voter.id == self.node);
                 let at = endpoints.iter().find(|(name, ..)| name == listener);
-                let at = at.filter(|_| is_node && is_meant);
+                let at = at.filter(|_| is_meant);
                 (leader, at.map(|(_, host, port)| (host.clone(), *port)))
             }
             _ => return None,

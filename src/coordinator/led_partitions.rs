@@ -3,7 +3,7 @@
 //! that is parked there.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::RwLock;
 
@@ -11,8 +11,13 @@ use super::id_partitioner::IdPartitioner;
 use super::leadership::Leadership;
 use super::topic::{CoordinatorTopic, LoadError, read_all};
 use klog_base::{ErrorCode, with_causes};
+use klog_config::Topology;
+use klog_os::steady_ms;
 use klog_partition::{Slot, Storage};
 use klog_record::Batch;
+
+/// How long a broker expects a topic that other brokers may know already.
+const METADATA_DELAY_MS: i64 = 3000;
 
 /// The partitions of a coordinator's topic as they are now.
 #[derive(Debug, Default)]
@@ -65,11 +70,13 @@ struct Led<S> {
     /// `None` until the topic exists.
     partitioner: Option<IdPartitioner>,
     by_index: BTreeMap<i32, LedPartition<S>>,
+    /// The time of the first request that came before the topic.
+    first_asked: OnceLock<i64>,
 }
 
 impl<S> Default for LedPartitions<S> {
     fn default() -> LedPartitions<S> {
-        LedPartitions(RwLock::new(Led { partitioner: None, by_index: BTreeMap::new() }))
+        LedPartitions(RwLock::new(Led { partitioner: None, by_index: BTreeMap::new(), first_asked: OnceLock::new() }))
     }
 }
 
@@ -168,6 +175,29 @@ impl<S> LedPartitions<S> {
         let led = self.0.read();
         let partitioner = led.partitioner.ok_or(ErrorCode::CoordinatorNotAvailable)?;
         led.at(partitioner.partition_for(id))
+    }
+
+    /// As [`LedPartitions::find`], but a partition that this broker is about to open counts as
+    /// loading. FindCoordinator may have named the broker already, and librdkafka's consumer with
+    /// `assign()` retries no other error.
+    ///
+    /// # Errors
+    /// As [`LedPartitions::find`].
+    pub fn find_for_client(&self, storage: &Storage, topic: CoordinatorTopic, id: &str) -> Result<Arc<S>, ErrorCode> {
+        let led = self.0.read();
+        if let Some(partitioner) = led.partitioner {
+            return led.at(partitioner.partition_for(id));
+        }
+        let is_coming = match topic.leader_for(&storage.image(), id) {
+            Some(leader) => leader == storage.config.node_id,
+            None if storage.config.topology() == Topology::Standalone => false,
+            // Not for ever: only a FindCoordinator creates the topic.
+            None => steady_ms() - led.first_asked.get_or_init(steady_ms) < METADATA_DELAY_MS,
+        };
+        match is_coming {
+            true => Err(ErrorCode::CoordinatorLoadInProgress),
+            false => Err(ErrorCode::CoordinatorNotAvailable),
+        }
     }
 
     /// The state of a partition.

@@ -1,7 +1,7 @@
 //! The state that all handlers share.
 
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use super::authorization::Authorizer;
 use super::served::Served;
@@ -10,7 +10,7 @@ use klog_cluster::Cluster;
 use klog_controller::Controller;
 use klog_coordinator::{
     CoordinatorTopic, GroupCoordinator, Loader, MarkerWriter, ProducerIds, ShareLeader,
-    StateClient, TransactionCoordinator,
+    StateClient, TopicCreator, TransactionCoordinator,
 };
 use klog_meta::{Command, NewTopic, Refused, effective_config, topic_defaults};
 use klog_net::Listener;
@@ -77,7 +77,7 @@ impl Node {
             producer_ids.clone(),
             peers,
         ));
-        Arc::new(Node {
+        Arc::new_cyclic(|node| Node {
             authorizer: Authorizer::new(config),
             loader: Loader::new(storage.clone(), groups.clone(), transactions.clone()),
             transactions,
@@ -85,7 +85,7 @@ impl Node {
                 config.telemetry_max_bytes as usize,
                 config.metrics_max_client_series,
             ),
-            shares: ShareLeader::new(share_states.clone()),
+            shares: ShareLeader::new(share_states.clone(), topic_creator(node.clone())),
             share_states,
             storage,
             server,
@@ -166,8 +166,11 @@ impl Node {
         }
     }
 
-    /// Creates a topic and opens its partitions.
-    pub async fn create_topic(self: &Arc<Node>, topic: NewTopic) -> Result<TopicId, SubmitError> {
+    /// Creates a topic unless it exists, and opens its partitions.
+    ///
+    /// # Errors
+    /// Those of the metadata store.
+    pub async fn create_topic(self: &Arc<Node>, topic: NewTopic) -> Result<(), SubmitError> {
         let id = TopicId(self.os.random_id());
         let (topics, dirs) = (vec![(topic, id)], self.partitions.dir_loads());
         let created = self.store.submit(Command::CreateTopics { topics, dirs }).await?;
@@ -175,9 +178,13 @@ impl Node {
             code: ErrorCode::UnknownServerError,
             message: "the controller's answer lacks the topic".into(),
         };
-        let id = created.topics().into_iter().next().ok_or_else(unanswered)??;
+        if let Err(refused) = created.topics().into_iter().next().ok_or_else(unanswered)?
+            && refused.code != ErrorCode::TopicAlreadyExists
+        {
+            return Err(refused.into());
+        }
         self.apply_metadata().await;
-        Ok(id)
+        Ok(())
     }
 
     /// Creates a coordinator's topic unless it exists.
@@ -191,12 +198,12 @@ impl Node {
         if self.partitions.topic(topic.name()).is_some() {
             return Ok(());
         }
-        match self.create_topic(topic.topic_spec(&self.config, &self.image())).await {
-            Err(SubmitError::Refused(refused)) if refused.code == ErrorCode::TopicAlreadyExists => {
-                Ok(())
-            }
-            done => done.map(drop),
-        }
+        self.create_topic(topic.topic_spec(&self.config, &self.image())).await
+    }
+
+    /// Whether a deleted topic of this name can be undeleted, which a new topic would prevent.
+    pub fn is_in_trash(&self, name: &str) -> bool {
+        self.image().trash().any(|it| it.name() == name && !it.is_restored())
     }
 
     /// The settings of an automatically created topic.
@@ -208,4 +215,14 @@ impl Node {
             ..NewTopic::default()
         }
     }
+}
+
+fn topic_creator(node: Weak<Node>) -> TopicCreator {
+    Box::new(move |topic| {
+        let node = node.upgrade();
+        Box::pin(async move {
+            let node = node.ok_or("the node has stopped")?;
+            node.create_topic(topic).await.map_err(|error| klog_base::with_causes(&error))
+        })
+    })
 }

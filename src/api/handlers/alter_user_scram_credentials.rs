@@ -6,6 +6,7 @@ use bytestring::ByteString;
 
 use crate::authorization::{Access, Checked, Guarded};
 use crate::table::ALTER_USERS;
+use klog_auth::Principal;
 use klog_base::ErrorCode;
 use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command};
 use klog_node::Call;
@@ -42,15 +43,18 @@ pub fn handle(
 
 impl Guarded for AlterUserScramCredentialsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<AlterUserScramCredentialsResponse> {
-        if access.allows_cluster(ALTER_USERS) {
-            return Checked::Allowed;
-        }
         let deleted = self.deletions.iter().map(|deletion| &deletion.name);
         let names = deleted.chain(self.upsertions.iter().map(|upsertion| &upsertion.name));
         let names: BTreeSet<&ByteString> = names.collect();
+        let may_manage = |name: &&ByteString| access.may_manage(&Principal::user(name.to_string()));
+        let message = match access.allows_cluster(ALTER_USERS) {
+            true if names.iter().all(may_manage) => return Checked::Allowed,
+            true => Some("only a super user may change the password of a super user".into()),
+            false => AlterUserScramCredentialsResult::default().error_message,
+        };
         let result = |user: &ByteString| AlterUserScramCredentialsResult {
             user: user.clone(),
-            error_code: ALTER_USERS.error().to_wire(),
+            error_code: ALTER_USERS.error().to_wire(), error_message: message.clone(),
             ..Default::default()
         };
         let results = names.into_iter().map(result).collect();

@@ -11,9 +11,9 @@ use super::common::api_error::{ApiError, error_fields};
 use super::common::config_entries::topic_entries;
 use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
-    Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
+    Access, Checked, Guarded, check_creation, keep_first, repeated, take_refused, unless_repeated,
 };
-use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
+use crate::table::{CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_config::{RESTORE_FROM, TopicConfig};
@@ -40,8 +40,17 @@ pub fn handle(call: Call<CreateTopicsRequest>) -> Reply<CreateTopicsResponse> {
     Reply::later(respond(call))
 }
 
+/// Creates topics for the client of another request, as if it had sent CreateTopics.
+pub(super) async fn for_client(mut call: Call<CreateTopicsRequest>) -> CreateTopicsResponse {
+    let access = Access::new::<CreateTopicsRequest>(&call.node, &call.origin, call.version);
+    let refused = access.map(|access| take_forbidden(&mut call.request, &access));
+    let mut response = respond(call).await;
+    response.topics.extend(refused.into_iter().flatten());
+    response
+}
+
 /// Creates the topics of a request whose rights are checked.
-pub(super) async fn respond(call: Call<CreateTopicsRequest>) -> CreateTopicsResponse {
+async fn respond(call: Call<CreateTopicsRequest>) -> CreateTopicsResponse {
     let Call { node, origin, request, version, quota, .. } = call;
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
     let mut seen = HashSet::new();
@@ -221,43 +230,40 @@ fn result(
     }
 }
 
+/// Takes the topics that the client may not create out of a request, and returns their results.
+fn take_forbidden(request: &mut CreateTopicsRequest, access: &Access) -> Vec<CreatableTopicResult> {
+    let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    let mut refused = take_refused(&mut request.topics, |topic| {
+        let pass = check_creation(access, &topic.name)
+            .map_err(|code| unless_repeated(repeated.contains(&topic.name), code))?;
+        match topic.configs.iter().any(|it| it.name == RESTORE_FROM) {
+            true => access.check(RESTORE_TOPIC, CLUSTER_NAME),
+            false => Ok(pass),
+        }
+    });
+    keep_first(&mut refused, |topic| topic.name.clone());
+    let refusal = |(topic, error_code): (CreatableTopic, i16)| CreatableTopicResult {
+        name: topic.name,
+        error_code,
+        error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
+            true => "Authorization failed.".into(),
+            false if error_code == RESTORE_TOPIC.error().to_wire() => {
+                "a restore needs the right to alter the cluster".into()
+            }
+            false => "the request names this topic twice".into(),
+        }),
+        ..Default::default()
+    };
+    refused.into_iter().map(refusal).collect()
+}
+
 impl Guarded for CreateTopicsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<CreateTopicsResponse> {
-        let mut refused = Vec::new();
-        if !access.permits(CREATE_ANY_TOPIC, CLUSTER_NAME) {
-            let repeated = repeated(self.topics.iter().map(|topic| topic.name.clone()));
-            refused = take_refused(&mut self.topics, |topic| {
-                let checked = access.check(CREATE_TOPIC, &topic.name);
-                checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
-            });
-            keep_first(&mut refused, |topic| topic.name.clone());
-        }
-        let restores =
-            |topic: &CreatableTopic| topic.configs.iter().any(|it| it.name == RESTORE_FROM);
-        if self.topics.iter().any(restores)
-            && let Err(code) = access.check(RESTORE_TOPIC, CLUSTER_NAME)
-        {
-            refused.extend(
-                self.topics.extract_if(.., |it| restores(it)).map(|it| (it, code.to_wire())),
-            );
-        }
-        let access = access.clone();
-        let refusal = |(topic, error_code): (CreatableTopic, i16)| CreatableTopicResult {
-            name: topic.name,
-            error_code,
-            error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
-                true => "Authorization failed.".into(),
-                false if error_code == RESTORE_TOPIC.error().to_wire() => {
-                    "a restore needs the right to alter the cluster".into()
-                }
-                false => "the request names this topic twice".into(),
-            }),
-            ..Default::default()
-        };
+        let (refused, access) = (take_forbidden(self, access), access.clone());
         Checked::partly(move |response: &mut CreateTopicsResponse| {
             let created = response.topics.iter_mut().filter(|topic| topic.error_code == 0);
             created.for_each(|topic| hide_configs(topic, &access));
-            response.topics.extend(refused.into_iter().map(refusal));
+            response.topics.extend(refused);
         })
     }
 }

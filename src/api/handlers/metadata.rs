@@ -24,7 +24,6 @@ use klog_net::ListenerName;
 use klog_node::Call;
 use klog_node::Node;
 use klog_partition::Slot;
-use klog_quorum::SubmitError;
 use klog_server::Reply;
 use klog_server::endpoints::endpoint;
 use klog_wire::metadata::{
@@ -71,20 +70,12 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
             if quota.charge(partitions).is_err() {
                 break;
             }
-            match node.create_topic(node.auto_created_topic(&name)).await {
-                Ok(_) => {}
-                Err(SubmitError::Refused(refused))
-                    if refused.code == ErrorCode::TopicAlreadyExists =>
-                {
-                    node.apply_metadata().await;
-                }
-                Err(error) => {
+if let Err(error) = node.create_topic(node.auto_created_topic(&name)).await {
                     if let Some(suppressed) = node.server.log_limiter.allow() {
                         let error = with_causes(&error);
                         tracing::warn!(topic = &*name, %error, suppressed, "cannot create a topic automatically");
                     }
                     failures.insert(name, error.code());
-                }
             }
         }
         respond(&node, &options, &request, &failures)
@@ -118,10 +109,11 @@ fn topics_to_create(
     if !node.config.auto_create_topics || (version >= 4 && !request.allow_auto_topic_creation) {
         return Vec::new();
     }
+let is_reserved = |name: &TopicName| name.is_internal() || name.holds_state() && node.is_in_trash(name);
     let by_name = request.topics.iter().flatten().filter(|topic| topic.topic_id.is_zero());
     by_name
         .filter_map(|topic| topic.name.clone())
-        .filter(|name| TopicName::new(name).is_ok_and(|name| !name.is_internal()))
+        .filter(|name| TopicName::new(name).is_ok_and(|name| !is_reserved(&name)))
         .filter(|name| image.topic(name).is_none())
         .collect()
 }

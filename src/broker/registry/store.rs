@@ -9,7 +9,6 @@ use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
 use klog_meta::{ConfigResource, NewTopic};
 use klog_node::Node;
 use klog_partition::{Partition, Slot};
-use klog_quorum::SubmitError;
 use klog_record::{Batch, Checked};
 use klog_registry::{MAX_RECORD_BYTES, Store, StoreError, TOPIC, TopicEnd};
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
@@ -58,6 +57,11 @@ impl SchemasTopic {
     }
 
     async fn create(&self) -> Result<(), StoreError> {
+        if self.0.is_in_trash(TOPIC) {
+            return Err(StoreError::Unusable(format!(
+                "it was deleted; `klog topics undelete {TOPIC}` brings the schemas back"
+            )));
+        }
         let replicas =
             self.0.image().brokers().filter(|it| !it.fenced).count().clamp(1, MOST_REPLICAS);
         let configs = [
@@ -75,11 +79,8 @@ impl SchemasTopic {
             configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
             ..NewTopic::default()
         };
-        match self.0.create_topic(topic).await {
-            Err(SubmitError::Refused(it)) if it.code == ErrorCode::TopicAlreadyExists => Ok(()),
-            created => created.map(drop).map_err(|error| unreachable(&error)),
-        }
-    }
+self.0.create_topic(topic).await.map_err(|error| unreachable(&error))
+}
 
     async fn call<R: Request>(&self, broker: i32, request: &R) -> Result<R::Response, StoreError> {
         let cluster =

@@ -106,7 +106,7 @@ impl GroupCoordinator {
         if id.len() > ID_AT_MOST {
             return Err(ErrorCode::InvalidGroupId);
         }
-        self.partitions.find(id)
+        self.partitions.find_for_client(&self.storage, crate::topic::CoordinatorTopic::Offsets, id)
     }
 
     /// Checks that this broker coordinates the group with this id.

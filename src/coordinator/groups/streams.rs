@@ -36,6 +36,7 @@ impl GroupCoordinator {
     /// Handles a StreamsGroupHeartbeat. The caller waits for [`Durable`] before it answers.
     ///
     /// # Errors
+    /// TOPIC_AUTHORIZATION_FAILED unless the member leaves, or sees all topics of the group;
     /// GROUP_ID_NOT_FOUND if the group has another type, or does not exist and the request is not a
     /// join; as [`StreamsHeartbeat::check`], [`StreamsGroup::heartbeat`] and
     /// [`GroupCoordinator::check`].
@@ -44,6 +45,7 @@ impl GroupCoordinator {
         id: &ByteString,
         heartbeat: StreamsHeartbeat,
         config: &StreamsGroupConfig,
+is_seen: &dyn Fn(&str) -> bool,
     ) -> Result<(StreamsHeartbeatReply, Durable), ConsumerGroupError> {
         heartbeat.check()?;
         let not_here = |code| ConsumerGroupError::new(code, String::new());
@@ -61,6 +63,13 @@ impl GroupCoordinator {
             max_size: self.storage.config.streams_max_size,
         };
         let (reply, written) = self.update_group(&found, |coordinated, _| {
+            if let Group::Streams(group) = &coordinated.group
+                && heartbeat.epoch >= 0
+                && !group.topics().all(|topic| is_seen(topic))
+            {
+                let message = "the group uses topics that you may not describe";
+                return Err(ConsumerGroupError::new(ErrorCode::TopicAuthorizationFailed, message));
+            }
             self.apply_streams_heartbeat(coordinated, heartbeat, &settings)
         });
         if reply.is_err() {

@@ -8,10 +8,10 @@ use std::time::Duration;
 use super::partition::SharePartition;
 use super::read::{self, led};
 use crate::topic::{DECOMPRESSED_AT_MOST, build};
-use klog_base::{ErrorCode, Offset, TopicId, with_causes};
+use klog_base::{ErrorCode, Offset, with_causes};
 use klog_config::{DEAD_LETTERS_ENABLED, ShareGroupConfig};
 use klog_log::Log;
-use klog_meta::{Command, ConfigResource, NewTopic, Topic, effective_config};
+use klog_meta::{ConfigResource, NewTopic, Topic, effective_config};
 use klog_record::{Batch, BatchOptions, Record, records, split_batches};
 use klog_share::DeadLetters;
 use klog_wire::Records;
@@ -104,9 +104,8 @@ impl SharePartition {
                 configs: vec![(DEAD_LETTERS_ENABLED.to_owned(), "true".to_owned())],
                 ..NewTopic::default()
             };
-            let topics = vec![(topic, TopicId(storage.os.random_id()))];
-            let command = Command::CreateTopics { topics, dirs: storage.partitions.dir_loads() };
-            storage.store.submit(command).await.map_err(|error| with_causes(&error))?;
+            // The client that configured the name has passed the guard of CreateTopics.
+(self.context.create_topic)(topic).await?;
         }
         let image = storage.image();
         let topic = image.topic(name).ok_or_else(|| format!("topic {name} does not exist"))?;

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -16,7 +17,7 @@ use super::read::led;
 use super::state_client::StateClient;
 use klog_base::{ErrorCode, TopicId};
 use klog_config::ShareGroupConfig;
-use klog_meta::{Image, share_group_config};
+use klog_meta::{Image, NewTopic, share_group_config};
 use klog_os::steady_ms;
 use klog_share::ShareKey;
 
@@ -39,7 +40,11 @@ pub struct ShareStats {
     pub writes: AtomicU64,
 }
 
+/// Creates a topic unless it exists, and opens its partitions. The error is for the log.
+pub type TopicCreator = Box<dyn Fn(NewTopic) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send>> + Send + Sync>;
+
 pub(super) struct Context {
+pub create_topic: TopicCreator,
     pub states: Arc<StateClient>,
     pub stats: ShareStats,
 }
@@ -95,8 +100,8 @@ impl std::fmt::Debug for ShareLeader {
 }
 
 impl ShareLeader {
-    pub fn new(states: Arc<StateClient>) -> ShareLeader {
-        let context = Arc::new(Context { states, stats: ShareStats::default() });
+    pub fn new(states: Arc<StateClient>, create_topic: TopicCreator) -> ShareLeader {
+        let context = Arc::new(Context { create_topic, states, stats: ShareStats::default() });
         ShareLeader { context, groups: Mutex::default() }
     }
 

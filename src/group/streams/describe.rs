@@ -99,6 +99,11 @@ impl StreamsGroup {
         }
     }
 
+    /// Every mention of a topic in the group's topology.
+    pub fn topics(&self) -> impl Iterator<Item = &ByteString> {
+        self.persisted.topology.iter().flat_map(Topology::topics)
+    }
+
     /// Whether the group has members, and its topology reads this topic.
     pub fn is_subscribed(&self, topic: &str) -> bool {
         let subtopologies = self.persisted.topology.iter().flat_map(|it| &it.subtopologies);

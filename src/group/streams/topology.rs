@@ -11,6 +11,8 @@ use klog_base::{ErrorCode, Order as _, TopicName, shortened};
 /// The most tasks of a group, without standby tasks.
 pub const MAX_TASKS: i32 = 50_000;
 const MAX_SUBTOPOLOGIES: usize = 1_000;
+/// Kafka Streams reads a topic once. Each further reader adds tasks that no partition pays for.
+const MAX_REPEATED_INPUTS: usize = 100;
 /// The most mentions of topics in all subtopologies together.
 const MAX_TOPICS: usize = 10_000;
 /// A topology is one record, which has to fit a batch of `__consumer_offsets`.
@@ -125,11 +127,13 @@ impl Topology {
 
     fn check_size(&self) -> Result<(), String> {
         let all = || self.subtopologies.iter();
+        let repeated = all().flat_map(Subtopology::inputs).count() - self.readers().len();
         for (what, size, limit) in [
             ("subtopologies", all().len(), MAX_SUBTOPOLOGIES),
             ("topics", self.topics().count(), MAX_TOPICS),
             ("bytes", all().map(Subtopology::bytes).sum(), MAX_BYTES),
             ("bytes in an id", all().map(|it| it.id.len()).max().unwrap_or(0), MAX_ID_BYTES),
+("repeated input topics", repeated, MAX_REPEATED_INPUTS),
         ] {
             if size > limit {
                 return Err(format!("the topology has {size} {what}; the limit is {limit}"));

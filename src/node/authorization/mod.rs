@@ -132,6 +132,17 @@ impl Access {
         if self.allows(right, name) { Ok(Pass(())) } else { Err(right.error()) }
     }
 
+    /// As [`Self::check`], where a right on the cluster stands for the right on every resource.
+    pub fn check_either(&self, on_cluster: Right, right: Right, name: &str) -> Result<Pass, ErrorCode> {
+        if self.permits(on_cluster, CLUSTER_NAME) { Ok(Pass(())) } else { self.check(right, name) }
+    }
+
+    /// Whether the client may set the password of a principal. No ACL binds a super user, so only a
+    /// super user may make a login for one.
+    pub fn may_manage(&self, other: &Principal) -> bool {
+        self.is_super || self.node.authorizer.as_ref().is_none_or(|it| !it.is_super_user(other))
+    }
+
     /// Checks a topic that a request names by its id if `by_id`, else by its name. The topic of an
     /// unknown id may appear before the handler runs, so the id does not pass.
     pub fn check_topic(
@@ -150,12 +161,16 @@ impl Access {
     /// The error for an id that no topic has. A client without a right on any topic gets the same
     /// error for all ids.
     pub fn unknown_id(&self) -> ErrorCode {
-        let is_open = self.node.authorizer.as_ref().is_none_or(|it| it.allow_without_acls);
-        let has_grants = || self.image.acls().has_grants(&self.principal, ResourceType::Topic);
-        match self.is_super || is_open || has_grants() {
+        match self.has_grants(ResourceType::Topic) {
             true => ErrorCode::UnknownTopicId,
             false => ErrorCode::TopicAuthorizationFailed,
         }
+    }
+
+    /// Whether the client may have some right on some resource of the type.
+    pub fn has_grants(&self, resource: ResourceType) -> bool {
+        let is_open = self.node.authorizer.as_ref().is_none_or(|it| it.allow_without_acls);
+        self.is_super || is_open || self.image.acls().has_grants(&self.principal, resource)
     }
 
     /// As [`Self::allows`], for a right on the cluster.

@@ -4,6 +4,7 @@ pub mod acl_filter;
 pub mod alter_resource;
 pub mod api_error;
 pub mod cluster_command;
+mod config_effects;
 pub mod config_entries;
 mod config_rights;
 pub mod durable_reply;

@@ -13,6 +13,8 @@ use klog_meta::{Command, ConfigOp, TrashCommand, TrashTime};
 use klog_node::Node;
 
 pub const TRASH_KEY: &str = "klog.trash";
+pub const RESTORE_KEY: &str = "klog.trash.restore";
+pub const PURGE_KEY: &str = "klog.trash.purge";
 
 /// `klog.trash` says why deleted topics skip the trash, and is empty if they do not. Each
 /// `klog.trash.ID` is `NAME PARTITIONS DELETED_MS EXPIRES_MS`.
@@ -33,6 +35,12 @@ pub fn list(node: &Node) -> Vec<(String, String)> {
     [(TRASH_KEY.to_owned(), obstacle)].into_iter().chain(topics).collect()
 }
 
+/// The name of the deleted topic, if this is an entry of [`list`] for one.
+pub fn listed_topic<'a>(key: &str, value: Option<&'a str>) -> Option<&'a str> {
+    TopicId::parse(key.strip_prefix(TRASH_KEY)?.strip_prefix('.')?)?;
+    value?.split(' ').next()
+}
+
 /// The command that changes of a topic's configs stand for, if they concern the trash.
 pub fn command(
     node: &Node,
@@ -41,8 +49,8 @@ pub fn command(
 ) -> Result<Option<Command>, ApiError> {
     let [(key, ConfigOp::Set(id))] = changes else { return Ok(None) };
     let command = match key.as_str() {
-        "klog.trash.restore" => TrashCommand::Restore,
-        "klog.trash.purge" => TrashCommand::Purge,
+        RESTORE_KEY => TrashCommand::Restore,
+        PURGE_KEY => TrashCommand::Purge,
         _ => return Ok(None),
     };
     // The client's rights were checked for this name.

@@ -5,10 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use crate::authorization::Access;
 use crate::handlers::create_topics;
-use crate::table::{CREATE_ANY_FOR_TOPOLOGY, CREATE_FOR_TOPOLOGY};
-use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_group::streams::InternalTopic;
 use klog_meta::MAX_NEW_PARTITIONS;
@@ -24,12 +21,6 @@ const WAIT: Duration = Duration::from_secs(2);
 /// # Errors
 /// The first failure, for the member's log.
 pub async fn create<R: Request>(call: &Call<R>, topics: Vec<InternalTopic>) -> Result<(), String> {
-    if let Some(access) = Access::new::<R>(&call.node, &call.origin, call.version)
-        && !access.permits(CREATE_ANY_FOR_TOPOLOGY, CLUSTER_NAME)
-        && let Some(topic) = topics.iter().find(|it| !access.allows(CREATE_FOR_TOPOLOGY, &it.name))
-    {
-        return Err(format!("the application is not authorized to create topic {}", topic.name));
-    }
     let mut partitions = 0;
     let fitting = topics.into_iter().enumerate().take_while(|(at, topic)| {
         partitions += topic.partitions;
@@ -46,13 +37,16 @@ pub async fn create<R: Request>(call: &Call<R>, topics: Vec<InternalTopic>) -> R
         checked_image: None,
     };
     let (sender, receiver) = oneshot::channel();
-    call.node.tasks.spawn(async move { drop(sender.send(create_topics::respond(creation).await)) });
+    call.node.tasks.spawn(async move { drop(sender.send(create_topics::for_client(creation).await)) });
     let Ok(Ok(response)) = tokio::time::timeout(WAIT, receiver).await else {
         return Err("the controller has not answered yet".into());
     };
     // The heartbeat of another member may have created a topic meanwhile.
     let harmless = [ErrorCode::None, ErrorCode::TopicAlreadyExists].map(ErrorCode::to_wire);
     match response.topics.into_iter().find(|topic| !harmless.contains(&topic.error_code)) {
+        Some(topic) if topic.error_code == ErrorCode::TopicAuthorizationFailed.to_wire() => {
+            Err(format!("the application is not authorized to create topic {}", topic.name))
+        }
         Some(topic) => Err(format!(
             "cannot create topic {}: {}",
             topic.name,

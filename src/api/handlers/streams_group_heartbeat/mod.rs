@@ -30,13 +30,18 @@ pub fn handle(call: Call<StreamsGroupHeartbeatRequest>) -> Reply<StreamsGroupHea
     let (groups, id) = (&call.node.groups, &call.request.group_id);
     let config = groups.streams_config(id);
     let heartbeat = groups.check_streams_version().and_then(|()| read::heartbeat(&call));
+    // The guard knows only the topology in the request, and the group may have another one.
+    let access = Access::new::<StreamsGroupHeartbeatRequest>(&call.node, &call.origin, call.version);
+    let is_seen = |topic: &str| access.as_ref().is_none_or(|it| it.allows(USE_IN_TOPOLOGY, topic));
     let (mut reply, durable) =
-        match heartbeat.and_then(|it| groups.streams_heartbeat(id, it, &config)) {
+        match heartbeat.and_then(|it| groups.streams_heartbeat(id, it, &config, &is_seen)) {
             Ok(handled) => handled,
             Err(refused) => return Reply::ready(refuse(refused)),
         };
     let not_stored = |code| refuse(ConsumerGroupError::new(code, String::new()));
-    if reply.missing_topics.is_empty() {
+    // A member lends its rights only to the topology that it has sent itself.
+    let is_stale = reply.statuses.iter().any(|it| it.code == StatusCode::StaleTopology);
+    if reply.missing_topics.is_empty() || is_stale {
         let response = respond(&call, reply, &config);
         return once_durable(durable, response, move |_, code| not_stored(code));
     }
