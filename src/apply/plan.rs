@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::{Acl, AclHost};
+use klog_base::is_secret;
 use klog_base::{Order as _, TopicName, count};
 use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
-use klog_base::is_secret;
 
 use crate::manifest::Section::{Configs, Quotas, Topics};
 use crate::manifest::{self, Manifest, Placed};

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::Acl;
+use klog_base::is_secret;
 use klog_base::{ErrorCode, TopicName};
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
 use klog_quota::QuotaEntity;
 use klog_survey::settings::{self, is_denied};
-use klog_base::is_secret;
 
 /// Moves set these and remove them again. They name brokers, so they fit no other cluster.
 const TRANSIENT: [&str; 2] =

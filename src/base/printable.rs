@@ -44,7 +44,8 @@ pub fn printable_message(text: &str) -> String {
 
 /// Whether bytes are text without other controls than tabs and line feeds.
 pub fn is_inert(bytes: &[u8]) -> bool {
-    let is_active = |it: char| it.is_control() && !matches!(it, '\n' | '\t') || changes_direction(it);
+    let is_active =
+        |it: char| it.is_control() && !matches!(it, '\n' | '\t') || changes_direction(it);
     str::from_utf8(bytes).is_ok_and(|text| !text.contains(is_active))
 }
 
@@ -73,7 +74,11 @@ pub fn escape_json(out: &mut Vec<u8>, from: usize) {
         let length = (rest[at].leading_ones() as usize).clamp(1, rest.len() - at);
         let bytes = &rest[at..at + length];
         match str::from_utf8(bytes).ok().and_then(|text| text.chars().next()) {
-            Some(it) if it.is_control() || changes_direction(it) || matches!(it, '\u{2028}' | '\u{2029}') => {
+            Some(it)
+                if it.is_control()
+                    || changes_direction(it)
+                    || matches!(it, '\u{2028}' | '\u{2029}') =>
+            {
                 out.extend_from_slice(format!("\\u{:04x}", u32::from(it)).as_bytes());
             }
             _ => out.extend_from_slice(bytes),

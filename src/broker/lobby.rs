@@ -57,7 +57,7 @@ struct Shared {
     facts: NodeFacts,
     calls: mpsc::Sender<Called>,
     memory: MemoryPool,
-warned: Once,
+    warned: Once,
 }
 
 impl Lobby {
@@ -77,7 +77,8 @@ impl Lobby {
             says,
             facts,
             calls: sender,
-            memory: MemoryPool::new(None), warned: Once::new(),
+            memory: MemoryPool::new(None),
+            warned: Once::new(),
         });
         let mut accepting = JoinSet::new();
         for listener in listeners {

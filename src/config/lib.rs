@@ -64,7 +64,9 @@ pub use remote::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM, RemoteConfig, T
 pub use security::SecurityConfig;
 pub use security_keys::SECURITY_KEYS;
 pub use security_protocol::SecurityProtocol;
-pub use share_group::{DEAD_LETTER_COPIES, DEAD_LETTER_TOPIC, DEAD_LETTERS_ENABLED, ShareGroupConfig, ShareReset};
+pub use share_group::{
+    DEAD_LETTER_COPIES, DEAD_LETTER_TOPIC, DEAD_LETTERS_ENABLED, ShareGroupConfig, ShareReset,
+};
 pub use spec::{KeySpec, Valid};
 pub use stored::IgnoredProtections;
 pub use streams_group::StreamsGroupConfig;

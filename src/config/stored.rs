@@ -44,7 +44,11 @@ impl BrokerConfig {
         let (own, kind) = self.security.value_of(self, key)?;
         let default = || kafka_broker_key(plain).and_then(|key| key.default).unwrap_or_default();
         let is_same = own.unwrap_or_else(default).trim() == value;
-        let value = if klog_base::is_secret(key, value) { "(its secret value)" } else { value };
+        let value = if kind == Kind::Password || klog_base::is_secret(key, value) {
+            "(its secret value)"
+        } else {
+            value
+        };
         (!is_same && self.concerns_a_listener(key)).then(|| format!("{key}={value}"))
     }
 }

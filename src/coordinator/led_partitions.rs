@@ -76,7 +76,11 @@ struct Led<S> {
 
 impl<S> Default for LedPartitions<S> {
     fn default() -> LedPartitions<S> {
-        LedPartitions(RwLock::new(Led { partitioner: None, by_index: BTreeMap::new(), first_asked: OnceLock::new() }))
+        LedPartitions(RwLock::new(Led {
+            partitioner: None,
+            by_index: BTreeMap::new(),
+            first_asked: OnceLock::new(),
+        }))
     }
 }
 
@@ -183,7 +187,12 @@ impl<S> LedPartitions<S> {
     ///
     /// # Errors
     /// As [`LedPartitions::find`].
-    pub fn find_for_client(&self, storage: &Storage, topic: CoordinatorTopic, id: &str) -> Result<Arc<S>, ErrorCode> {
+    pub fn find_for_client(
+        &self,
+        storage: &Storage,
+        topic: CoordinatorTopic,
+        id: &str,
+    ) -> Result<Arc<S>, ErrorCode> {
         let led = self.0.read();
         if let Some(partitioner) = led.partitioner {
             return led.at(partitioner.partition_for(id));

@@ -22,7 +22,8 @@ pub use self::leadership::{Durable, TxnRefusal, begin_verification, until_durabl
 pub use self::loader::Loader;
 pub use self::producer_ids::ProducerIds;
 pub use self::shares::{
-    Fetched, SessionFetch, ShareCoordinator, ShareLeader, TopicCreator, SharePartition, ShareSession, StateClient,
+    Fetched, SessionFetch, ShareCoordinator, ShareLeader, SharePartition, ShareSession,
+    StateClient, TopicCreator,
 };
 pub use self::topic::CoordinatorTopic;
 pub use self::txns::{

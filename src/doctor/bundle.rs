@@ -1,12 +1,12 @@
 //! Facts and findings as one JSON document, for a colleague or a bug report.
 
+use klog_base::is_secret;
 use klog_base::with_causes;
 use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
 };
 use klog_survey::lag::Group;
 use klog_survey::probe::Probe;
-use klog_base::is_secret;
 use serde_json::{Map, Value, json};
 
 use super::facts::{Cluster, Facts};

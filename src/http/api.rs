@@ -4,44 +4,34 @@
 //! memory beyond the head of its request.
 
 use std::convert::Infallible;
-use std::future::poll_fn;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
-use hyper::body::{Body as _, Incoming};
+use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE};
-use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsAcceptor;
 
 use super::connection::PageBody;
+use super::request::{ApiRequest, Memory};
 use super::{Page, Server};
 
-const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
-/// The time for the head of the next request, so also for an idle connection.
+/// The time to read a response and to send the head of the next request.
 const IDLE_TIME: Duration = Duration::from_secs(60);
-const BODY_TIME: Duration = Duration::from_secs(30);
-/// After this time a connection ends behind its current request, or [`IDLE_TIME`] later if the
-/// client does not read the response.
+/// After this time a connection ends behind its current request.
 const LIFETIME: Duration = Duration::from_secs(600);
 const MAX_HEAD_BYTES: usize = 64 << 10;
-/// The bodies of all requests that are being served.
-const BODY_MEMORY: usize = 64 << 20;
-/// Smaller bodies do not wait for memory behind large ones.
-const FREE_BODY_BYTES: usize = 64 << 10;
 
 pub trait Api: Send + Sync + 'static {
     /// Counts an open connection.
@@ -53,75 +43,32 @@ pub trait Api: Send + Sync + 'static {
     /// The settings of TLS for the next connection.
     fn tls(&self) -> Option<Arc<ServerConfig>>;
 
-    fn answer(self: Arc<Self>, request: ApiRequest) -> impl Future<Output = Page> + Send;
-}
+    /// The time from a new connection to [`ApiRequest::log_in`]; `None` without TLS and logins.
+    fn login_time(&self) -> Option<Duration>;
 
-pub struct ApiRequest {
-    pub head: Parts,
-    pub peer: SocketAddr,
-    /// The client's certificate, which TLS has verified.
-    pub certificate: Option<CertificateDer<'static>>,
-    body: Incoming,
-    memory: Arc<Semaphore>,
-    /// Lasts as long as the request.
-    reserved: Option<OwnedSemaphorePermit>,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-pub enum BodyError {
-    TooLong,
-    /// The client has closed the connection, or is too slow.
-    Incomplete,
-}
-
-impl ApiRequest {
-    /// The value of a header, if it is text.
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.head.headers.get(name).and_then(|value| value.to_str().ok())
-    }
-
-    /// # Errors
-    /// See [`BodyError`].
-    pub async fn read_body(&mut self, max_bytes: usize) -> Result<Bytes, BodyError> {
-        if self.body.size_hint().lower() > max_bytes as u64 {
-            return Err(BodyError::TooLong);
-        }
-        let expected = self.body.size_hint().exact().unwrap_or(max_bytes as u64);
-        let read = async {
-            let mut all = BytesMut::new();
-            while let Some(frame) = poll_fn(|cx| Pin::new(&mut self.body).poll_frame(cx)).await {
-                let Ok(data) = frame.map_err(|_| BodyError::Incomplete)?.into_data() else {
-                    continue;
-                };
-                if all.len() + data.len() > max_bytes {
-                    return Err(BodyError::TooLong);
-                }
-                if all.len() + data.len() > FREE_BODY_BYTES && self.reserved.is_none() {
-                    let bytes = expected.min(BODY_MEMORY as u64) as u32;
-                    self.reserved = self.memory.clone().acquire_many_owned(bytes).await.ok();
-                }
-                all.extend_from_slice(&data);
-            }
-            Ok(all.freeze())
-        };
-        timeout(BODY_TIME, read).await.unwrap_or(Err(BodyError::Incomplete))
-    }
+    /// The future is dropped when the connection ends.
+    fn answer(&self, request: &mut ApiRequest) -> impl Future<Output = Page> + Send;
 }
 
 impl Server {
     /// Serves an API for ever. Dropping the future closes all connections.
     pub async fn serve_api(self, api: Arc<impl Api>) {
-        let (mut connections, memory) = (JoinSet::new(), Arc::new(Semaphore::new(BODY_MEMORY)));
+        let (mut connections, memory) = (JoinSet::new(), Arc::new(Memory::new()));
         loop {
             tokio::select! {
                 Some(_) = connections.join_next() => {}
                 accepted = self.socket.accept() => match accepted {
                     Ok((stream, peer)) => {
                         let Some(permit) = api.admit(peer) else { continue };
-                        let client = Client { peer, certificate: None, memory: memory.clone() };
+                        let time = api.login_time().unwrap_or(IDLE_TIME);
+                        let (deadline, watched) = watch::channel(Instant::now() + time);
+                        let client = Client { peer, certificate: None, memory: memory.clone(), deadline };
                         let api = api.clone();
                         connections.spawn(async move {
-                            client.serve(stream, api).await;
+                            tokio::select! {
+                                () = client.serve(stream, api) => {}
+                                () = until(watched) => tracing::debug!(%peer, "closed a slow or idle HTTP connection"),
+                            }
                             drop(permit);
                         });
                     }
@@ -136,10 +83,19 @@ impl Server {
     }
 }
 
+/// Waits for a deadline that moves.
+async fn until(mut deadline: watch::Receiver<Instant>) {
+    loop {
+        let at = *deadline.borrow_and_update();
+        let Ok(Ok(())) = timeout_at(at, deadline.changed()).await else { return };
+    }
+}
+
 struct Client {
     peer: SocketAddr,
     certificate: Option<CertificateDer<'static>>,
-    memory: Arc<Semaphore>,
+    memory: Arc<Memory>,
+    deadline: watch::Sender<Instant>,
 }
 
 impl Client {
@@ -147,16 +103,15 @@ impl Client {
         // Without it, responses are only slower.
         let _ = stream.set_nodelay(true);
         let Some(config) = api.tls() else { return self.exchange(stream, api).await };
-        match timeout(HANDSHAKE_TIME, TlsAcceptor::from(config).accept(stream)).await {
-            Ok(Ok(stream)) => {
+        match TlsAcceptor::from(config).accept(stream).await {
+            Ok(stream) => {
                 let chain = stream.get_ref().1.peer_certificates();
                 self.certificate = chain.and_then(<[_]>::first).map(|it| it.clone().into_owned());
                 self.exchange(stream, api).await;
             }
-            Ok(Err(error)) => {
+            Err(error) => {
                 tracing::debug!(%error, "the TLS handshake with an HTTP client failed")
             }
-            Err(_) => tracing::debug!("an HTTP client took too long for the TLS handshake"),
         }
     }
 
@@ -164,21 +119,28 @@ impl Client {
         let answer = |request: Request<Incoming>| {
             let (head, body) = request.into_parts();
             let (certificate, memory) = (self.certificate.clone(), self.memory.clone());
-            let request =
-                ApiRequest { head, peer: self.peer, certificate, body, memory, reserved: None };
-            let page = api.clone().answer(request);
-            async move { Ok::<_, Infallible>(response(page.await)) }
+            let (peer, deadline, api) = (self.peer, self.deadline.clone(), api.clone());
+            let mut request =
+                ApiRequest { head, peer, certificate, body, memory, deadline, user: None };
+            async move {
+                let page = api.answer(&mut request).await;
+                request.discard_body().await;
+                if request.user.is_some() {
+                    request.deadline.send_replace(Instant::now() + IDLE_TIME);
+                }
+                Ok::<_, Infallible>(response(page))
+            }
         };
         let served = http1::Builder::new()
-            .timer(TokioTimer::new())
-            .header_read_timeout(IDLE_TIME)
+            // Otherwise hyper may copy a response, which would then not count as unread.
+            .writev(true)
             .max_buf_size(MAX_HEAD_BYTES)
             .serve_connection(TokioIo::new(stream), service_fn(answer));
         let mut served = std::pin::pin!(served);
         if timeout(LIFETIME, &mut served).await.is_err() {
             served.as_mut().graceful_shutdown();
             // The connection ends either way.
-            let _ = timeout(IDLE_TIME, served).await;
+            let _ = served.await;
         }
     }
 }

@@ -9,7 +9,9 @@
 //! `api.rs` serves the schema registry on the same kind of socket, with its own limits.
 
 mod api;
+mod budget;
 mod connection;
+mod request;
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -24,7 +26,9 @@ use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
-pub use self::api::{Api, ApiRequest, BodyError};
+pub use self::api::Api;
+pub use self::budget::{Budget, Reservation};
+pub use self::request::{ApiRequest, BodyError};
 use klog_base::Secret;
 
 /// The most open connections. A page takes milliseconds, so the oldest of 16 has a slow client.

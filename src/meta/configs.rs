@@ -83,7 +83,9 @@ impl ConfigScope {
             }
         };
         match known {
-            Some(checked) => checked.map_err(|message| format!("{name}={}: {message}", klog_base::unless_secret(name, value))),
+            Some(checked) => checked.map_err(|message| {
+                format!("{name}={}: {message}", klog_base::unless_secret(name, value))
+            }),
             None => Err(self.unknown(name)),
         }
     }

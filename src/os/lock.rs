@@ -70,7 +70,7 @@ pub(super) fn take(path: &Path) -> Result<FolderLock, LockError> {
     if let Some(other) = identity(path).ok().and_then(|identity| taken.get(&identity)) {
         return Err(LockError::HeldHere(other.clone()));
     }
-let file = crate::own_file().open(path).map_err(LockError::Failed)?;
+    let file = crate::own_file().open(path).map_err(LockError::Failed)?;
     match rustix::fs::fcntl_lock(file.as_fd(), rustix::fs::FlockOperation::NonBlockingLockExclusive)
     {
         Ok(()) => {

@@ -9,13 +9,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use super::api::{self, ApiError, Body, Outcome, Request, Rights};
 use super::records::Change;
 use super::{State, TOPIC};
 use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
+use klog_http::Budget;
 use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchOptions, BatchProducer, MAX_DECOMPRESSED_BYTES, split_any,
 };
@@ -30,6 +31,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(2);
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 /// The requests that parse and compare schemas at the same time.
 const WORKERS: usize = 4;
+const WORKERS_PER_USER: u32 = 2;
 
 /// Why the topic cannot be read or written.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -85,13 +87,16 @@ pub struct Registry<S> {
     newest: parking_lot::Mutex<Replayed>,
     reading: Mutex<()>,
     writing: Mutex<()>,
-    workers: Semaphore,
+    parsers: Budget,
+    /// As many workers again, so that plain reads do not wait behind long comparisons.
+    readers: Budget,
 }
 
 impl<S: Store> Registry<S> {
     pub fn new(store: S) -> Registry<S> {
-        let (reading, writing, workers) = (Mutex::new(()), Mutex::new(()), Semaphore::new(WORKERS));
-        Registry { store, newest: Default::default(), reading, writing, workers }
+        let (newest, reading, writing) = Default::default();
+        let [parsers, readers] = [(); 2].map(|()| Budget::new(WORKERS, WORKERS_PER_USER));
+        Registry { store, newest, reading, writing, parsers, readers }
     }
 
     /// Reads the topic, so that the first request need not.
@@ -102,15 +107,30 @@ impl<S: Store> Registry<S> {
         Ok(self.current(Instant::now() + PATIENCE).await?.state)
     }
 
+    /// The outcome of a request by the records that this node has read. Does not touch the topic.
+    ///
+    /// # Errors
+    /// See [`ApiError`].
+    pub async fn preview(
+        &self,
+        request: Request,
+        rights: Arc<dyn Rights>,
+        user: &str,
+    ) -> Result<Outcome, ApiError> {
+        let known = self.newest.lock().state.clone();
+        self.decide(known, Arc::new(request), rights, user).await
+    }
+
     /// # Errors
     /// See [`ApiError`]. After `Unavailable`, a change may still take effect.
     pub async fn answer(
         &self,
         request: Request,
         rights: Arc<dyn Rights>,
+        user: &str,
     ) -> Result<Body, ApiError> {
         let (request, start) = (Arc::new(request), Instant::now());
-        let decide = |state: State| self.decide(state, request.clone(), rights.clone());
+        let decide = |state: State| self.decide(state, request.clone(), rights.clone(), user);
         let mut early = None;
         // Consumers keep decoding while the topic has no leader.
         if request.is_by_id() {
@@ -150,13 +170,20 @@ impl<S: Store> Registry<S> {
         state: State,
         request: Arc<Request>,
         rights: Arc<dyn Rights>,
+        user: &str,
     ) -> Result<Outcome, ApiError> {
-        // A read by id parses nothing, and must not wait behind long comparisons.
-        if request.is_by_id() && !request.query.contains("format") {
+        // An escape may hide the parameter's name.
+        let mut names = request.query.split('&').filter_map(|pair| pair.split('=').next());
+        let parses = !request.body.is_empty() || names.any(|it| it == "format" || it.contains('%'));
+        if request.is_by_id() && !parses {
             return api::answer(&state, &request, &*rights);
         }
-        let _worker = self.workers.acquire().await;
-        let answer = tokio::task::spawn_blocking(move || api::answer(&state, &request, &*rights));
+        let worker = if parses { &self.parsers } else { &self.readers }.reserve(user, 1).await;
+        let answer = tokio::task::spawn_blocking(move || {
+            // A client that hangs up frees the worker only when the thread is free.
+            let _worker = worker;
+            api::answer(&state, &request, &*rights)
+        });
         answer.await.map_err(|error| ApiError::Store(error.to_string()))?
     }
 

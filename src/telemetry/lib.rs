@@ -1,6 +1,7 @@
 //! The metrics that clients push (KIP-714): who has to push which, and the newest values. Pure: the
 //! caller passes the time of a steady clock.
 
+mod instances;
 mod otlp;
 mod subscription;
 #[cfg(test)]
@@ -14,32 +15,19 @@ use parking_lot::Mutex;
 pub use self::otlp::{Sample, Series};
 pub use self::subscription::{ClientInstance, Subscription};
 
+use self::instances::{Instance, Instances};
 use klog_base::{ErrorCode, TopicId};
 use klog_record::codec::decompress;
 use klog_record::{Codec, DecompressError};
 use klog_wire::push_telemetry::PushTelemetryRequest;
 
-/// The most clients that a node remembers, as in Kafka.
-const MAX_INSTANCES: usize = 16_384;
 const MAX_NAME_BYTES: usize = 256;
 
 #[derive(Debug, Default)]
-struct Instance {
-    subscription_id: i32,
-    /// The earliest times of the next requests.
-    next_get: i64,
-    next_push: i64,
-    expires_at: i64,
-    has_terminated: bool,
-    samples: BTreeMap<Series, Sample>,
-}
-
-#[derive(Debug, Default)]
 struct State {
-    instances: HashMap<TopicId, Instance>,
+    instances: Instances,
     /// The name and the version of each connection's software.
     software: HashMap<SocketAddr, (String, String)>,
-    series: usize,
     counts: TelemetryCounts,
 }
 
@@ -73,9 +61,15 @@ impl Telemetry {
         self.state.lock().software.remove(&peer);
     }
 
-    pub fn client(&self, id: TopicId, client_id: &str, peer: SocketAddr) -> ClientInstance {
+    pub fn client(
+        &self,
+        id: TopicId,
+        user: String,
+        client_id: &str,
+        peer: SocketAddr,
+    ) -> ClientInstance {
         let software = self.state.lock().software.get(&peer).cloned().unwrap_or_default();
-        ClientInstance { id, client_id: client_id.to_owned(), software, peer }
+        ClientInstance { id, user, client_id: client_id.to_owned(), software, peer }
     }
 
     /// Notes that a client gets its subscription.
@@ -90,7 +84,7 @@ impl Telemetry {
     ) -> Result<(), ErrorCode> {
         let mut state = self.state.lock();
         // A client without metrics pushes nothing, and needs no memory.
-        if subscription.prefixes.is_empty() && !state.instances.contains_key(&client.id) {
+        if subscription.prefixes.is_empty() && !state.instances.contains(client) {
             return Ok(());
         }
         let instance = state.instance(client, subscription, now)?;
@@ -118,14 +112,9 @@ impl Telemetry {
             codec.and_then(|codec| self.decode(client, subscription, codec, &request.metrics));
         let state = &mut *self.state.lock();
         state.counts.pushes += 1;
-        let mut samples = samples.inspect_err(|_| state.counts.refused_pushes += 1)?;
-        let Some(instance) = state.instances.get_mut(&client.id) else { return Ok(()) };
-        state.series -= instance.samples.len();
-        while state.series + samples.len() > self.max_series && samples.pop_last().is_some() {
-            state.counts.dropped_series += 1;
-        }
-        state.series += samples.len();
-        instance.samples = samples;
+        let samples = samples.inspect_err(|_| state.counts.refused_pushes += 1)?;
+        state.instances.replace_samples(client, samples);
+        state.counts.dropped_series += state.instances.trim(self.max_series) as u64;
         Ok(())
     }
 
@@ -186,16 +175,13 @@ impl Telemetry {
 
     /// Forgets the clients that have missed three pushes.
     pub fn expire(&self, now: i64) {
-        let state = &mut *self.state.lock();
-        let expired = state.instances.extract_if(|_, instance| instance.expires_at <= now);
-        state.series -= expired.map(|(_, instance)| instance.samples.len()).sum::<usize>();
+        self.state.lock().instances.expire(now);
     }
 
     /// The number of clients, the counts, and the newest values, sorted by name.
     pub fn report(&self) -> (usize, TelemetryCounts, BTreeMap<Series, Sample>) {
         let state = self.state.lock();
-        let samples = state.instances.values().flat_map(|instance| instance.samples.clone());
-        (state.instances.len(), state.counts, samples.collect())
+        (state.instances.count(), state.counts, otlp::without_clashes(state.instances.samples()))
     }
 }
 
@@ -206,10 +192,7 @@ impl State {
         subscription: &Subscription,
         now: i64,
     ) -> Result<&mut Instance, ErrorCode> {
-        if self.instances.len() >= MAX_INSTANCES && !self.instances.contains_key(&client.id) {
-            return Err(ErrorCode::ThrottlingQuotaExceeded);
-        }
-        let instance = self.instances.entry(client.id).or_default();
+        let instance = self.instances.find_or_add(client)?;
         if instance.subscription_id != subscription.id {
             (instance.subscription_id, instance.next_get, instance.next_push) =
                 (subscription.id, now, now);

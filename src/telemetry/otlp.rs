@@ -1,7 +1,7 @@
 //! Reads OpenTelemetry's `MetricsData`, and gives its gauges and sums names that Prometheus accepts.
 //! Lists stay undecoded until their turn, so that memory follows the size of the input.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use prost::{DecodeError, Message};
@@ -117,6 +117,18 @@ pub(super) fn samples(
         }
     }
     Ok(samples)
+}
+
+/// Drops the samples for which a parser of OpenMetrics would refuse the whole page: a counter `x`
+/// is never negative, and owns the name `x_created`.
+pub(super) fn without_clashes(mut all: BTreeMap<Series, Sample>) -> BTreeMap<Series, Sample> {
+    let counters = all.iter().filter(|(_, sample)| sample.is_counter);
+    let counters: BTreeSet<String> = counters.map(|(series, _)| series.name.clone()).collect();
+    all.retain(|Series { name, .. }, sample| {
+        let is_taken = name.strip_suffix("_created").is_some_and(|stem| counters.contains(stem));
+        !is_taken && (sample.value >= 0.0 || !counters.contains(name))
+    });
+    all
 }
 
 fn labels(attributes: Vec<Attribute>, client: &ClientInstance) -> Vec<(String, String)> {

@@ -12,6 +12,8 @@ const ALL: &str = "*";
 #[derive(Clone, Debug)]
 pub struct ClientInstance {
     pub id: TopicId,
+    /// The principal.
+    pub user: String,
     pub client_id: String,
     /// Its name and version.
     pub software: (String, String),

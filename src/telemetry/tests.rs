@@ -16,7 +16,7 @@ fn subscription(client: &ClientInstance, all: &[&[(&str, &str)]]) -> Subscriptio
 fn client(telemetry: &Telemetry) -> ClientInstance {
     let peer = ([127, 0, 0, 1], 5).into();
     telemetry.connected(peer, "java", "4.4");
-    telemetry.client(TopicId([3; 16]), "shop\"\n", peer)
+    telemetry.client(TopicId([3; 16]), "User:shop".into(), "shop\"\n", peer)
 }
 
 /// A sum with one point for each topic.
@@ -102,4 +102,48 @@ fn wrong_pushes_get_kafkas_errors() {
             expected
         );
     }
+}
+
+fn push(telemetry: &Telemetry, user: &str, id: usize, metrics: Bytes) -> Result<(), ErrorCode> {
+    let id = TopicId((id as u128).to_be_bytes());
+    let client = telemetry.client(id, user.into(), user, ([127, 0, 0, 1], 5).into());
+    let subscription = Subscription { id: 0, prefixes: ["*".into()].into(), interval_ms: 100 };
+    telemetry.push(
+        &client,
+        &subscription,
+        &PushTelemetryRequest { metrics, ..Default::default() },
+        0,
+    )
+}
+
+#[test]
+fn largest_user_gives_up_places_and_series() {
+    let (telemetry, most) = (Telemetry::new(10_000, 10), instances::MAX_INSTANCES);
+    for id in 1..=most {
+        push(&telemetry, "eve", id, payload("a", if id < 20 { 50 } else { 0 })).unwrap();
+    }
+    assert_eq!(
+        push(&telemetry, "eve", most + 1, Bytes::new()),
+        Err(ErrorCode::ThrottlingQuotaExceeded)
+    );
+    push(&telemetry, "shop", most + 2, payload("z", 4)).unwrap();
+    assert_eq!(push(&telemetry, "eve", most + 2, Bytes::new()), Err(ErrorCode::InvalidRequest));
+    let (clients, _, samples) = telemetry.report();
+    let of_shop = samples.keys().filter(|series| series.name == "kafka_client_z").count();
+    assert_eq!((clients, samples.len(), of_shop), (most, 10, 4));
+}
+
+#[test]
+fn samples_that_would_spoil_the_page_are_dropped() {
+    let all = [
+        ("x", 1.0, true),
+        ("x_created", 1.0, false),
+        ("y", -1.0, true),
+        ("z_created", -1.0, false),
+    ];
+    let all = all.map(|(name, value, is_counter)| {
+        (Series { name: name.into(), labels: Vec::new() }, Sample { value, is_counter })
+    });
+    let kept = otlp::without_clashes(all.into()).into_keys().map(|series| series.name);
+    assert_eq!(Vec::from_iter(kept), ["x", "z_created"]);
 }

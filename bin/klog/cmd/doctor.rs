@@ -97,16 +97,17 @@ fn wording(client: &ClientArgs) -> Wording {
 
 fn save(path: &Path, bundle: &serde_json::Value) -> anyhow::Result<()> {
     let mut text = (serde_json::to_string_pretty(bundle)? + "\n").into_bytes();
-klog_base::escape_json(&mut text, 0);
+    klog_base::escape_json(&mut text, 0);
     // Names of users, hosts and topics are no secrets, but not for everybody either.
     let file =
         std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
     let written = file.and_then(|mut file| {
-if file.metadata()?.is_file() { file.set_permissions(std::fs::Permissions::from_mode(0o600))?; }
-file.write_all(&text)
-});
-written
-        .with_context(|| format!("cannot write {}", path.display()))
+        if file.metadata()?.is_file() {
+            file.set_permissions(std::fs::Permissions::from_mode(0o600))?;
+        }
+        file.write_all(&text)
+    });
+    written.with_context(|| format!("cannot write {}", path.display()))
 }
 
 fn word_and_style(severity: Severity) -> (&'static str, Style) {

@@ -24,7 +24,11 @@ impl Stdout {
     /// An empty buffer.
     pub fn new() -> Stdout {
         let own = std::io::stdout().as_fd().try_clone_to_owned();
-        Stdout { waiting: Vec::with_capacity(PIECE), file: own.ok().map(File::from), escape: |_, _| {} }
+        Stdout {
+            waiting: Vec::with_capacity(PIECE),
+            file: own.ok().map(File::from),
+            escape: |_, _| {},
+        }
     }
 
     /// For JSON, whose strings get the escapes of [`klog_base::escape_json`].
@@ -63,7 +67,7 @@ impl Stdout {
     /// # Errors
     /// [`Ended::BrokenPipe`] if the reader has closed the pipe, else the failure itself.
     pub fn flush(&mut self) -> anyhow::Result<()> {
-(self.escape)(&mut self.waiting, 0);
+        (self.escape)(&mut self.waiting, 0);
         let written = match &mut self.file {
             Some(file) => file.write_all(&self.waiting),
             None => std::io::stdout().write_all(&self.waiting),

@@ -54,7 +54,8 @@ impl Guarded for AlterUserScramCredentialsRequest {
         };
         let result = |user: &ByteString| AlterUserScramCredentialsResult {
             user: user.clone(),
-            error_code: ALTER_USERS.error().to_wire(), error_message: message.clone(),
+            error_code: ALTER_USERS.error().to_wire(),
+            error_message: message.clone(),
             ..Default::default()
         };
         let results = names.into_iter().map(result).collect();

@@ -37,7 +37,12 @@ pub fn handle(
 /// The client of a request, and the metrics that it has to push.
 pub(super) fn subscription<R>(call: &Call<R>, id: TopicId) -> (ClientInstance, Subscription) {
     let client_id = call.client_id.as_deref().unwrap_or_default();
-    let client = call.node.telemetry.client(id, client_id, call.origin.peer);
+    let client = call.node.telemetry.client(
+        id,
+        call.origin.principal.to_string(),
+        client_id,
+        call.origin.peer,
+    );
     let image = call.node.image();
     let subscription = Subscription::of(&client, image.configs_of(ResourceKind::ClientMetrics));
     (client, subscription)

@@ -70,12 +70,12 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
             if quota.charge(partitions).is_err() {
                 break;
             }
-if let Err(error) = node.create_topic(node.auto_created_topic(&name)).await {
-                    if let Some(suppressed) = node.server.log_limiter.allow() {
-                        let error = with_causes(&error);
-                        tracing::warn!(topic = &*name, %error, suppressed, "cannot create a topic automatically");
-                    }
-                    failures.insert(name, error.code());
+            if let Err(error) = node.create_topic(node.auto_created_topic(&name)).await {
+                if let Some(suppressed) = node.server.log_limiter.allow() {
+                    let error = with_causes(&error);
+                    tracing::warn!(topic = &*name, %error, suppressed, "cannot create a topic automatically");
+                }
+                failures.insert(name, error.code());
             }
         }
         respond(&node, &options, &request, &failures)
@@ -109,7 +109,8 @@ fn topics_to_create(
     if !node.config.auto_create_topics || (version >= 4 && !request.allow_auto_topic_creation) {
         return Vec::new();
     }
-let is_reserved = |name: &TopicName| name.is_internal() || name.holds_state() && node.is_in_trash(name);
+    let is_reserved =
+        |name: &TopicName| name.is_internal() || name.holds_state() && node.is_in_trash(name);
     let by_name = request.topics.iter().flatten().filter(|topic| topic.topic_id.is_zero());
     by_name
         .filter_map(|topic| topic.name.clone())

@@ -32,7 +32,7 @@ pub struct Logins {
     /// request, and SCRAM's hash takes milliseconds. A changed password has another stored key.
     verified: Mutex<HashSet<[u8; 32]>>,
     /// Wrong passwords occupy one core at most.
-    hashing: Semaphore,
+    hashing: Arc<Semaphore>,
 }
 
 impl Logins {
@@ -43,8 +43,13 @@ impl Logins {
             tls: secured.map(|secured| secured.tls.clone()),
             accounts: BrokerAccounts::new(&node.server, &ListenerName::new(name)),
             verified: Mutex::default(),
-            hashing: Semaphore::new(1),
+            hashing: Arc::new(Semaphore::new(1)),
         }
+    }
+
+    /// Whether the registry has neither TLS nor logins.
+    pub fn is_open(&self) -> bool {
+        self.tls.is_none() && self.accounts.sasl.is_none()
     }
 
     pub async fn principal(
@@ -106,8 +111,9 @@ impl Logins {
             let (salt, iterations) =
                 stored.as_ref().map_or_else(decoy, |it| (it.salt.clone(), it.iterations));
             let password = Secret::new(password);
-            let _hashing = self.hashing.acquire().await;
+            let hashing = self.hashing.clone().acquire_owned().await;
             let derived = tokio::task::spawn_blocking(move || {
+                let _hashing = hashing;
                 let salted = scram_salted_password(mechanism, &password, &salt, iterations)?;
                 ScramCredential::from_salted(mechanism, &salted, salt, iterations)
             });

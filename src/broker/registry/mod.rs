@@ -1,19 +1,20 @@
 //! Serves the schema registry (`klog.schema.registry.listener`). The registry has the certificate,
 //! the logins and the ACLs of one of the broker's listeners.
 
+mod browsers;
 mod login;
 mod store;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use rustls::ServerConfig;
 
 use self::login::Logins;
 use self::store::SchemasTopic;
 use super::start_error::StartError;
-use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
+use klog_auth::{CLUSTER_NAME, Operation, Principal, ResourceType};
 use klog_config::{BrokerConfig, Topology};
 use klog_http::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{BindError, ConnectionPermit};
@@ -67,32 +68,63 @@ struct Service {
 }
 
 impl Service {
-    async fn serve(&self, request: &mut ApiRequest) -> Result<Body, ApiError> {
+    async fn serve(&self, request: &mut ApiRequest) -> Result<Page, ApiError> {
         let principal = self.logins.principal(&self.node, request).await?;
-        // A web page can make a browser send forms and text to any address, but not JSON.
-        let is_json = |kind: &str| {
-            let kind = kind.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
-            kind.ends_with("json") || kind == "application/octet-stream"
-        };
-        let is_typed =
-            request.header("content-type").map_or(request.header("origin").is_none(), is_json);
-        if !is_typed && matches!(request.head.method.as_str(), "POST" | "PUT") {
-            return Err(ApiError::WrongContentType);
+        let address = request.peer.ip();
+        request.log_in(match principal == Principal::ANONYMOUS {
+            true => address.to_string(),
+            false => principal.to_string(),
+        });
+        browsers::check_content_type(request)?;
+        if self.logins.is_open() && !self.node.config.allow_anonymous {
+            browsers::check_host(request)?;
         }
-        let body = request.read_body(MAX_RECORD_BYTES).await.map_err(|error| match error {
-            BodyError::TooLong => ApiError::RequestTooLarge,
-            BodyError::Incomplete => ApiError::BadRequest("the body is incomplete".to_owned()),
-        })?;
-        let asked = Request {
+        let mut asked = Request {
             method: request.head.method.to_string(),
             path: request.head.uri.path().to_owned(),
             query: request.head.uri.query().unwrap_or_default().to_owned(),
-            body,
+            body: Default::default(),
             accepts_new_fields: request.header("confluent-accept-unknown-properties").is_some(),
         };
-        let access = Access::of_registry(&self.node, principal, request.peer.ip());
-        self.registry.answer(asked, Arc::new(Acls(access))).await
+        let acls = || Arc::new(Acls(Access::of_registry(&self.node, principal.clone(), address)));
+        // Every route checks the right on its subject before it looks at the body.
+        if request.has_large_body()
+            && let Err(error @ ApiError::Forbidden { .. }) =
+                self.registry.preview(asked.clone(), acls(), request.user()).await
+        {
+            return Err(error);
+        }
+        asked.body = request.read_body(MAX_RECORD_BYTES).await.map_err(|error| match error {
+            BodyError::TooLong => ApiError::RequestTooLarge,
+            BodyError::Incomplete => ApiError::BadRequest("the body is incomplete".to_owned()),
+            BodyError::NoMemory => ApiError::Overloaded,
+        })?;
+        let make = || async { page(self.ask(asked.clone(), acls(), request.user()).await) };
+        request.counted(make).await.ok_or(ApiError::Overloaded)
     }
+
+    /// Only a request that passes the ACLs, of a client with some right, creates the topic.
+    async fn ask(&self, asked: Request, acls: Arc<Acls>, user: &str) -> Result<Body, ApiError> {
+        if let Some(access) = acls.0.as_ref().filter(|it| it.image.topic(TOPIC).is_none()) {
+            let has_rights = [ResourceType::Topic, ResourceType::Cluster]
+                .into_iter()
+                .any(|it| access.has_grants(it));
+            let outcome = self.registry.preview(asked.clone(), acls.clone(), user).await;
+            if !has_rights || matches!(outcome, Err(ApiError::Forbidden { .. })) {
+                return outcome.map(|outcome| outcome.body);
+            }
+        }
+        self.registry.answer(asked, acls, user).await
+    }
+}
+
+fn page(answer: Result<Body, ApiError>) -> Page {
+    let (status, text) = match answer {
+        Ok(Body::Json(json)) => (200, json.to_string()),
+        Ok(Body::Text(text)) => (200, text),
+        Err(error) => (error.status(), error.body().to_string()),
+    };
+    Page { status, content_type: CONTENT_TYPE, text: text.into() }
 }
 
 impl Api for Service {
@@ -106,13 +138,12 @@ impl Api for Service {
         self.logins.tls.as_ref().map(|tls| tls.config())
     }
 
-    async fn answer(self: Arc<Self>, mut request: ApiRequest) -> Page {
-        let (status, text) = match self.serve(&mut request).await {
-            Ok(Body::Json(json)) => (200, json.to_string()),
-            Ok(Body::Text(text)) => (200, text),
-            Err(error) => (error.status(), error.body().to_string()),
-        };
-        Page { status, content_type: CONTENT_TYPE, text: text.into() }
+    fn login_time(&self) -> Option<Duration> {
+        (!self.logins.is_open()).then_some(klog_server::LOGIN_TIME)
+    }
+
+    async fn answer(&self, request: &mut ApiRequest) -> Page {
+        self.serve(request).await.unwrap_or_else(|error| page(Err(error)))
     }
 }
 

@@ -79,8 +79,8 @@ impl SchemasTopic {
             configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
             ..NewTopic::default()
         };
-self.0.create_topic(topic).await.map_err(|error| unreachable(&error))
-}
+        self.0.create_topic(topic).await.map_err(|error| unreachable(&error))
+    }
 
     async fn call<R: Request>(&self, broker: i32, request: &R) -> Result<R::Response, StoreError> {
         let cluster =

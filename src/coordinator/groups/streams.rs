@@ -45,7 +45,7 @@ impl GroupCoordinator {
         id: &ByteString,
         heartbeat: StreamsHeartbeat,
         config: &StreamsGroupConfig,
-is_seen: &dyn Fn(&str) -> bool,
+        is_seen: &dyn Fn(&str) -> bool,
     ) -> Result<(StreamsHeartbeatReply, Durable), ConsumerGroupError> {
         heartbeat.check()?;
         let not_here = |code| ConsumerGroupError::new(code, String::new());

@@ -105,7 +105,7 @@ impl SharePartition {
                 ..NewTopic::default()
             };
             // The client that configured the name has passed the guard of CreateTopics.
-(self.context.create_topic)(topic).await?;
+            (self.context.create_topic)(topic).await?;
         }
         let image = storage.image();
         let topic = image.topic(name).ok_or_else(|| format!("topic {name} does not exist"))?;

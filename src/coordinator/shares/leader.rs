@@ -41,10 +41,11 @@ pub struct ShareStats {
 }
 
 /// Creates a topic unless it exists, and opens its partitions. The error is for the log.
-pub type TopicCreator = Box<dyn Fn(NewTopic) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send>> + Send + Sync>;
+pub type TopicCreator =
+    Box<dyn Fn(NewTopic) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send>> + Send + Sync>;
 
 pub(super) struct Context {
-pub create_topic: TopicCreator,
+    pub create_topic: TopicCreator,
     pub states: Arc<StateClient>,
     pub stats: ShareStats,
 }

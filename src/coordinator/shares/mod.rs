@@ -12,7 +12,7 @@ mod state_client;
 mod store;
 mod upkeep;
 
-pub use self::leader::{SessionFetch, ShareLeader, TopicCreator, ShareSession};
+pub use self::leader::{SessionFetch, ShareLeader, ShareSession, TopicCreator};
 pub use self::partition::{Fetched, SharePartition};
 pub use self::state_client::StateClient;
 pub use self::store::ShareCoordinator;

@@ -104,7 +104,11 @@ impl TransactionCoordinator {
         if id.is_empty() || id.len() > ID_AT_MOST {
             return Err(ErrorCode::InvalidRequest);
         }
-        self.partitions.find_for_client(&self.storage, crate::topic::CoordinatorTopic::Transactions, id)
+        self.partitions.find_for_client(
+            &self.storage,
+            crate::topic::CoordinatorTopic::Transactions,
+            id,
+        )
     }
 
     /// Checks that this broker coordinates the transactional id.

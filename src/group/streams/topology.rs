@@ -133,7 +133,7 @@ impl Topology {
             ("topics", self.topics().count(), MAX_TOPICS),
             ("bytes", all().map(Subtopology::bytes).sum(), MAX_BYTES),
             ("bytes in an id", all().map(|it| it.id.len()).max().unwrap_or(0), MAX_ID_BYTES),
-("repeated input topics", repeated, MAX_REPEATED_INPUTS),
+            ("repeated input topics", repeated, MAX_REPEATED_INPUTS),
         ] {
             if size > limit {
                 return Err(format!("the topology has {size} {what}; the limit is {limit}"));

@@ -133,7 +133,12 @@ impl Access {
     }
 
     /// As [`Self::check`], where a right on the cluster stands for the right on every resource.
-    pub fn check_either(&self, on_cluster: Right, right: Right, name: &str) -> Result<Pass, ErrorCode> {
+    pub fn check_either(
+        &self,
+        on_cluster: Right,
+        right: Right,
+        name: &str,
+    ) -> Result<Pass, ErrorCode> {
         if self.permits(on_cluster, CLUSTER_NAME) { Ok(Pass(())) } else { self.check(right, name) }
     }
 

@@ -19,6 +19,10 @@ pub enum ApiError {
     WrongMethod,
     #[error("the request is too large")]
     RequestTooLarge,
+    #[error("unfinished requests or unread responses take too much memory; try again later")]
+    Overloaded,
+    #[error("a browser must address a registry without logins as localhost or by its IP address")]
+    WrongHost,
     #[error("the Content-Type must be application/vnd.schemaregistry.v1+json or application/json")]
     WrongContentType,
     #[error("Subject '{subject}' not found.")]
@@ -99,6 +103,8 @@ impl ApiError {
             E::NoSuchPath => 404,
             E::WrongMethod => 405,
             E::RequestTooLarge => 413,
+            E::Overloaded => 429,
+            E::WrongHost => 403,
             E::WrongContentType => 415,
             E::NoSuchSubject { .. } => 40401,
             E::NoSuchVersion { .. } => 40402,

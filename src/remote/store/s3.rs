@@ -67,7 +67,7 @@ impl S3 {
         if let Some(endpoint) = endpoint.or_else(|| variable("AWS_ENDPOINT_URL")) {
             if !matches!(klog_net::OAuthUrl::parse(&endpoint), Ok(klog_net::OAuthUrl::Http(_))) {
                 let endpoint = klog_base::unless_secret("endpoint", &endpoint);
-return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
+                return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
             }
             builder = builder.with_endpoint(endpoint);
         }

@@ -60,12 +60,15 @@ impl Printer {
             owes_hint: decoder.is_none() && std::io::stdout().is_terminal(),
             left: max_records.unwrap_or(u64::MAX),
             out: match &style {
-Style::Json => Stdout::json(),
-Style::Selection { raw: false, delimiter, .. } if is_inert(delimiter) => Stdout::json(),
-Style::Selection { .. } => Stdout::raw(),
-Style::Plain(_) | Style::Template(..) | Style::Table(_) => Stdout::new(),
-},
-escapes_lines: matches!(style, Style::Plain(_) | Style::Template(..)) && std::io::stdout().is_terminal(),
+                Style::Json => Stdout::json(),
+                Style::Selection { raw: false, delimiter, .. } if is_inert(delimiter) => {
+                    Stdout::json()
+                }
+                Style::Selection { .. } => Stdout::raw(),
+                Style::Plain(_) | Style::Template(..) | Style::Table(_) => Stdout::new(),
+            },
+            escapes_lines: matches!(style, Style::Plain(_) | Style::Template(..))
+                && std::io::stdout().is_terminal(),
             scratch: Vec::new(),
             failed_queries: 0,
             style,
@@ -129,7 +132,7 @@ escapes_lines: matches!(style, Style::Plain(_) | Style::Template(..)) && std::io
             }
         }
         self.left -= 1;
-let start = self.out.buffer().len();
+        let start = self.out.buffer().len();
         match &mut self.style {
             Style::Plain(plain) => plain.write(self.out.buffer(), record),
             Style::Template(template, null) => template.write(self.out.buffer(), record, null),
@@ -145,7 +148,9 @@ let start = self.out.buffer().len();
                 }
             }
         }
-if self.escapes_lines && has_controls(record) { escape_for_terminal(self.out.buffer(), start); }
+        if self.escapes_lines && has_controls(record) {
+            escape_for_terminal(self.out.buffer(), start);
+        }
         self.out.spill()
     }
 

@@ -44,6 +44,10 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     if served.is_err() {
         runtime.block_on(neighbours.leave());
     }
+    // The logs are closed. A schema check whose client has left must not delay the exit.
+    if served.is_ok() {
+        runtime.shutdown_timeout(std::time::Duration::from_secs(1));
+    }
     served
 }
 

@@ -39,7 +39,8 @@ pub fn check_group(access: &Access, group: &str, changes: &Changes<'_>) -> Resul
         [before, changes.iter().find(|it| it.0 == key).map_or(before, |it| it.1.trim())]
     };
     let [old_topic, topic] = before_and_after(DEAD_LETTER_TOPIC);
-    let [copied, copies] = before_and_after(DEAD_LETTER_COPIES).map(|it| it.eq_ignore_ascii_case("true"));
+    let [copied, copies] =
+        before_and_after(DEAD_LETTER_COPIES).map(|it| it.eq_ignore_ascii_case("true"));
     let (redirects, begins_copies) = (!topic.is_empty() && topic != old_topic, copies && !copied);
     if !redirects && !begins_copies {
         return Ok(());

@@ -66,14 +66,16 @@ impl ConfigEntry {
     /// Makes an entry from all values of a config. The first one is in effect.
     fn new(name: ByteString, kind: Option<Kind>, mut values: Vec<SourcedValue>) -> ConfigEntry {
         let mut texts = values.iter().filter_map(|(_, value, _)| value.as_deref());
-let is_sensitive = match kind {
-None | Some(Kind::Password) => true,
-Some(Kind::String | Kind::List) => texts.any(|it| klog_base::is_secret(&name, it)),
-Some(_) => false,
-};
+        let is_sensitive = match kind {
+            None | Some(Kind::Password) => true,
+            Some(Kind::String | Kind::List) => texts.any(|it| klog_base::is_secret(&name, it)),
+            Some(_) => false,
+        };
         for (_, value, _) in &mut values {
             *value = match (value.take(), kind) {
-                (Some(value), Some(kind)) if !is_sensitive => Some(normal(kind, &value).into_owned()),
+                (Some(value), Some(kind)) if !is_sensitive => {
+                    Some(normal(kind, &value).into_owned())
+                }
                 _ => None,
             };
         }
@@ -87,7 +89,8 @@ Some(_) => false,
             source,
             synonyms: values,
             kind,
-is_sensitive, read_only: false,
+            is_sensitive,
+            read_only: false,
             doc: STORED_DOC,
         }
     }

@@ -55,7 +55,9 @@ impl Guarded for DescribeConfigsRequest {
             access.check(right, name)
         });
         let access = access.clone();
-        let is_seen = move |topic: &str| access.permits(SEE_TOPIC, topic) || access.permits(DESCRIBE_TOPIC_CONFIGS, topic);
+        let is_seen = move |topic: &str| {
+            access.permits(SEE_TOPIC, topic) || access.permits(DESCRIBE_TOPIC_CONFIGS, topic)
+        };
         let refusal =
             |(resource, error_code): (DescribeConfigsResource, i16)| DescribeConfigsResult {
                 error_code,
@@ -64,9 +66,11 @@ impl Guarded for DescribeConfigsRequest {
                 ..Default::default()
             };
         Checked::partly(move |response: &mut DescribeConfigsResponse| {
-for result in &mut response.results {
-result.configs.retain(|it| trash::listed_topic(&it.name, it.value.as_deref()).is_none_or(&is_seen));
-}
+            for result in &mut response.results {
+                result.configs.retain(|it| {
+                    trash::listed_topic(&it.name, it.value.as_deref()).is_none_or(&is_seen)
+                });
+            }
             response.results.extend(refused.into_iter().map(refusal));
         })
     }

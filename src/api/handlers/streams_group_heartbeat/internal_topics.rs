@@ -37,7 +37,9 @@ pub async fn create<R: Request>(call: &Call<R>, topics: Vec<InternalTopic>) -> R
         checked_image: None,
     };
     let (sender, receiver) = oneshot::channel();
-    call.node.tasks.spawn(async move { drop(sender.send(create_topics::for_client(creation).await)) });
+    call.node
+        .tasks
+        .spawn(async move { drop(sender.send(create_topics::for_client(creation).await)) });
     let Ok(Ok(response)) = tokio::time::timeout(WAIT, receiver).await else {
         return Err("the controller has not answered yet".into());
     };

@@ -31,7 +31,8 @@ pub fn handle(call: Call<StreamsGroupHeartbeatRequest>) -> Reply<StreamsGroupHea
     let config = groups.streams_config(id);
     let heartbeat = groups.check_streams_version().and_then(|()| read::heartbeat(&call));
     // The guard knows only the topology in the request, and the group may have another one.
-    let access = Access::new::<StreamsGroupHeartbeatRequest>(&call.node, &call.origin, call.version);
+    let access =
+        Access::new::<StreamsGroupHeartbeatRequest>(&call.node, &call.origin, call.version);
     let is_seen = |topic: &str| access.as_ref().is_none_or(|it| it.allows(USE_IN_TOPOLOGY, topic));
     let (mut reply, durable) =
         match heartbeat.and_then(|it| groups.streams_heartbeat(id, it, &config, &is_seen)) {
