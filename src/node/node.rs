@@ -87,7 +87,7 @@ impl Node {
             ),
             shares: ShareLeader::new(share_states.clone(), topic_creator(node.clone())),
             share_states,
-            storage,
+            storage: storage.clone(),
             server,
             apis,
             cluster_id,
