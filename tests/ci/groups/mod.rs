@@ -3,6 +3,7 @@
 pub mod classic;
 mod cli;
 mod consumer_protocol;
+mod first_consumer;
 mod kills;
 mod mixed;
 mod mixed_group;

@@ -16,6 +16,7 @@ mod init;
 mod mirror;
 mod mirror_stops;
 mod missing_files;
+mod outside_text;
 mod perf_test;
 mod produce;
 mod produce_stuck;

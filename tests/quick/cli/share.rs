@@ -133,6 +133,16 @@ fn rejected_record_waits_for_its_dead_letter_topic() {
 }
 
 #[test]
+fn created_dead_letter_topic_takes_its_letter() {
+    let (server, _data) = with_records(1);
+    klog(&server, "cluster configs -c errors.deadletterqueue.auto.create.topics.enable=true");
+    klog(&server, "groups configs g -c errors.deadletterqueue.topic.name=dlq.t");
+    klog(&server, "consume t -g g --share -n 1 --exec false");
+    assert_eq!(klog(&server, "consume t -g g --share -e"), "");
+    assert!(klog(&server, "consume dlq.t -e --format json").contains("__dlq.errors.offset"));
+}
+
+#[test]
 fn mistakes_lose_no_record() {
     let (server, _data) = with_records(2);
     assert!(stderr(&execute(&server, "no-such-command").failure()).contains("stays in the queue"));
