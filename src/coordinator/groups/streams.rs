@@ -64,7 +64,8 @@ impl GroupCoordinator {
         };
         let (reply, written) = self.update_group(&found, |coordinated, _| {
             if let Group::Streams(group) = &coordinated.group
-                && heartbeat.epoch >= 0
+                && (heartbeat.epoch == 0
+                    || heartbeat.epoch > 0 && group.has_member(&heartbeat.member_id))
                 && !group.topics().all(|topic| is_seen(topic))
             {
                 let message = "the group uses topics that you may not describe";

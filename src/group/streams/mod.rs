@@ -159,6 +159,10 @@ impl StreamsGroup {
         self.persisted.group.is_some()
     }
 
+    pub fn has_member(&self, id: &ByteString) -> bool {
+        self.persisted.members.contains_key(id)
+    }
+
     pub fn member_count(&self) -> usize {
         self.persisted.members.len()
     }
