@@ -1,13 +1,40 @@
 //! jq expressions over records, run by jaq.
 
 use jaq_core::load::{self, Arena, File, Loader};
-use jaq_core::{Compiler, Ctx, Filter, ValT as _, Vars, data};
+use jaq_core::{Compiler, Ctx, Filter, ValT as _, Vars, data, native};
 use jaq_json::Val;
 
-use klog_text::RecordView;
-use klog_text::json_out::{embedded, field, write_headers, write_place};
+use klog_schema::limits::MAX_DEPTH;
+use klog_text::json_out::{embedded, field, write_headers, write_origin, write_place};
+use klog_text::{Decoded, RecordView};
 
 type Data = data::JustLut<Val>;
+
+/// Precedes jaq's definitions, some of which call `fromjson`.
+const GUARDS: &str = "def _fromjson: fromjson; def fromjson: _shallow | _fromjson;";
+/// Filters of jq that jaq lacks.
+const ADDITIONS: &str = r#"
+    def IN(all): . as $it | any(all; . == $it);
+    def IN(source; all): any(source; IN(all));
+    def INDEX(rows; key): reduce rows as $row ({}; .[$row | key | tostring] = $row);
+    def INDEX(key): INDEX(.[]; key);
+    def _swap($old; $new): split($old) | join($new);
+    def _cells(text): map(if isstring then text elif . == null then ""
+        elif isarray or isobject then error("a cell cannot be an \(type)") else tojson end);
+    def @csv: _cells("\"" + _swap("\""; "\"\"") + "\"") | join(",");
+    def @tsv: _cells(_swap("\\"; "\\\\") | _swap("\t"; "\\t") | _swap("\n"; "\\n")
+        | _swap("\r"; "\\r")) | join("\t");
+"#;
+
+/// jaq's parser of JSON recurses without a limit.
+fn shallow(value: Val) -> jaq_core::ValR<Val> {
+    let Val::TStr(text) = &value else { return Ok(value) };
+    let brackets = text.iter().filter(|byte| matches!(byte, b'[' | b'{')).count();
+    if brackets > MAX_DEPTH {
+        klog_schema::json::checked(text).map_err(jaq_core::Error::str)?;
+    }
+    Ok(value)
+}
 
 /// A compiled expression.
 pub struct Query(Filter<Data>);
@@ -16,15 +43,24 @@ pub struct Query(Filter<Data>);
 pub struct QueryInput(Val);
 
 impl QueryInput {
-    pub fn of(record: &RecordView<'_>, scratch: &mut Vec<u8>) -> Result<QueryInput, String> {
+    pub fn of(
+        record: &RecordView<'_>,
+        decoded: Decoded<'_>,
+        scratch: &mut Vec<u8>,
+    ) -> Result<QueryInput, String> {
         scratch.clear();
         write_place(scratch, record, Some(record.partition));
-        for (name, bytes) in [("key", record.key), ("value", record.value)] {
+        for (name, bytes, origin) in
+            [("key", record.key, decoded[0]), ("value", record.value, decoded[1])]
+        {
             scratch.push(b',');
             let json = bytes.map(|it| it.strip_prefix(b"\xef\xbb\xbf").unwrap_or(it));
             match json.filter(|json| klog_schema::json::checked(json).is_ok()) {
                 Some(json) => embedded(scratch, name, json),
                 None => field(scratch, name, bytes),
+            }
+            if let Some((origin, message)) = origin {
+                write_origin(scratch, name, origin, message);
             }
         }
         scratch.push(b',');
@@ -38,15 +74,22 @@ impl Query {
     /// # Errors
     /// The message names the mistake and its place.
     pub fn compile(code: &str) -> Result<Query, String> {
-        let definitions = jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs());
-        let functions = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());
+        let own = |text| load::parse(text, |parser| parser.defs()).into_iter().flatten();
+        let built_in = jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs());
+        let definitions = own(GUARDS).chain(built_in).chain(own(ADDITIONS));
+        let guard =
+            native::run::<Data>(("_shallow", native::v(0), |call| native::bome(shallow(call.1))));
+        let functions =
+            jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs()).chain([guard]);
         let arena = Arena::default();
         let loaded = Loader::new(definitions).load(&arena, File { code, path: () });
         let modules = loaded
             .map_err(|errors| errors.first().and_then(|it| fault(&it.1)).unwrap_or_default())?;
         Compiler::default().with_funs(functions).compile(modules).map(Query).map_err(|errors| {
             let undefined = errors.iter().flat_map(|(_, all)| all).map(|(name, kind)| {
-                format!("there is no {} {name}; a field is written .value.NAME", kind.as_str())
+                let is_call = name.starts_with(['@', '$']) || code.contains(&format!("{name}("));
+                let hint = if is_call { "" } else { "; a field is written .value.NAME" };
+                format!("there is no {} {name}{hint}", kind.as_str())
             });
             undefined.take(1).collect()
         })
@@ -117,7 +160,7 @@ mod tests {
     fn select(code: &str, value: &[u8]) -> Result<String, String> {
         let record =
             RecordView { offset: 7, key: Some(b"k"), value: Some(value), ..RecordView::default() };
-        let (input, mut out) = (QueryInput::of(&record, &mut Vec::new())?, Vec::new());
+        let (input, mut out) = (QueryInput::of(&record, [None; 2], &mut Vec::new())?, Vec::new());
         Query::compile(code)?.write(&input, true, b";", &mut out)?;
         Ok(String::from_utf8_lossy(&out).into_owned())
     }

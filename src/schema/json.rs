@@ -150,6 +150,24 @@ fn marked(bytes: &[u8]) -> impl Iterator<Item = (u8, bool)> {
     })
 }
 
+/// Replaces the comments that Avro's Java library allows with spaces, so positions stay.
+pub fn without_comments(text: &str) -> String {
+    let (mut out, mut rest) = (String::with_capacity(text.len()), text);
+    loop {
+        let slash = marked(rest.as_bytes()).position(|it| it == (b'/', false));
+        let (plain, after) = rest.split_at(slash.unwrap_or(rest.len()));
+        out.push_str(plain);
+        let end = match after.as_bytes().get(1) {
+            Some(b'/') => after.find('\n').or(Some(after.len())),
+            Some(b'*') => after[2..].find("*/").map(|at| at + 4),
+            _ => None,
+        };
+        let Some(end) = end else { return out + after };
+        out.extend(after[..end].bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
+        rest = &after[end..];
+    }
+}
+
 /// Parses the JSON of a schema.
 pub(super) fn schema_value(format: Format, text: &str) -> Result<serde_json::Value, InvalidSchema> {
     if is_deeper(text.as_bytes(), MAX_DEPTH) {
@@ -196,6 +214,14 @@ pub(super) fn path_at_end(prefix: &[u8]) -> String {
         Level::Member(key, _) => format!(".{}", String::from_utf8_lossy(key).trim_matches('"')),
     };
     levels.iter().map(step).collect()
+}
+
+/// `"name":`
+pub(super) fn key(name: &str) -> Vec<u8> {
+    let mut out = Vec::with_capacity(name.len() + 3);
+    put(&mut out, name);
+    out.push(b':');
+    out
 }
 
 pub(super) fn put_string(out: &mut Vec<u8>, text: &str) {

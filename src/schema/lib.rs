@@ -10,6 +10,7 @@ pub mod framing;
 pub mod json;
 mod json_schema;
 pub mod limits;
+mod number;
 mod protobuf;
 
 use std::fmt;
@@ -98,11 +99,20 @@ impl Schema {
         }
     }
 
-    /// Checks the defaults of Avro's fields. Old schemas often have invalid ones, so
+    /// The canonical text of an Avro schema with each referred type defined at its first use, as
+    /// generated classes have it. `None` for the other formats, and beyond [`limits::MAX_DEPTH`].
+    pub fn written_out(&self) -> Option<String> {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.written_out.clone(),
+            Parsed::Protobuf(_) | Parsed::Json(_) => None,
+        }
+    }
+
+    /// Checks the names and defaults of a new Avro schema. Old schemas often have invalid ones, so
     /// [`Schema::parse`] accepts them.
     ///
     /// # Errors
-    /// The first invalid default.
+    /// The first invalid name or default.
     pub fn check_defaults(&self) -> Result<(), InvalidSchema> {
         match &self.0 {
             Parsed::Avro(schema) => schema.check_defaults(),

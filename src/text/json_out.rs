@@ -14,8 +14,8 @@ pub enum Origin {
     File,
 }
 
-/// For the key and the value: `Some` if it has become JSON.
-pub type Decoded = [Option<Origin>; 2];
+/// For the key and the value: `Some` if it has become JSON, with the name of its Protobuf message.
+pub type Decoded<'a> = [Option<(Origin, Option<&'a str>)>; 2];
 
 /// Appends the record's JSON, without a line end. Bytes that are not UTF-8 go into `…_base64`
 /// fields.
@@ -32,20 +32,29 @@ pub fn write_content(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decode
         [("key", record.key, decoded[0]), ("value", record.value, decoded[1])]
     {
         out.push(b',');
-        let Some((json, origin)) = bytes.zip(origin) else {
+        let Some((json, (origin, message))) = bytes.zip(origin) else {
             field(out, name, bytes);
             continue;
         };
         embedded(out, name, json);
-        out.extend([",\"", name, "_schema\":"].into_iter().flat_map(str::bytes));
-        match origin {
-            Origin::Registry(SchemaId::Number(id)) => number(out, id.into()),
-            Origin::Registry(SchemaId::Guid(guid)) => string(out, &guid.to_string()),
-            Origin::File => string(out, "file"),
-        }
+        write_origin(out, name, origin, message);
     }
     out.push(b',');
     write_headers(out, record);
+}
+
+/// Appends `,"value_schema":…`, and for Protobuf `,"value_message":…`; likewise for the key.
+pub fn write_origin(out: &mut Vec<u8>, name: &str, origin: Origin, message: Option<&str>) {
+    out.extend([",\"", name, "_schema\":"].into_iter().flat_map(str::bytes));
+    match origin {
+        Origin::Registry(SchemaId::Number(id)) => number(out, id.into()),
+        Origin::Registry(SchemaId::Guid(guid)) => string(out, &guid.to_string()),
+        Origin::File => string(out, "file"),
+    }
+    if let Some(message) = message {
+        out.extend([",\"", name, "_message\":"].into_iter().flat_map(str::bytes));
+        string(out, message);
+    }
 }
 
 /// Appends `"name":JSON`.

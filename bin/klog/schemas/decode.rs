@@ -19,6 +19,9 @@ use klog_text::{Decoded, Origin, RecordView};
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// Binary data without framing may seem to have any number of ids.
 const MAX_FAILURES: usize = 100_000;
+/// The sizes of keys that consist of binary numbers, which often begin like an id: a long or a UUID,
+/// and a number with the window of Kafka Streams.
+const NUMERIC_KEY_BYTES: [usize; 5] = [8, 12, 16, 20, 24];
 
 /// The options that decode records.
 #[derive(clap::Args, Clone, Debug)]
@@ -30,6 +33,10 @@ pub struct DecodeArgs {
     /// A record that cannot be decoded is reported and printed as it is; the exit code is then 1.
     #[arg(long)]
     pub decode: bool,
+
+    /// Do not decode keys, even if they begin like a schema id
+    #[arg(long, requires = "decode", conflicts_with = "key_schema")]
+    pub raw_keys: bool,
 
     /// Decode values with the schema in a file, without a registry
     ///
@@ -73,6 +80,8 @@ struct Side {
     /// With the message that an option has chosen.
     file: Option<(Schema, Option<Vec<usize>>)>,
     json: Vec<u8>,
+    /// The name of the Protobuf message in `json`.
+    message: Option<String>,
 }
 
 /// The framing of a key or value.
@@ -91,6 +100,7 @@ pub struct Decoder {
     /// While the registry is down, further ids fail without another wait.
     outage: Option<(String, Instant)>,
     sides: [Side; 2],
+    raw_keys: bool,
     undecoded: u64,
 }
 
@@ -123,7 +133,7 @@ impl Decoder {
             return Err(usage("--reference needs --schema or --key-schema"));
         }
         let side = async |name, header, path: &Option<PathBuf>, message: &Option<String>| {
-            let mut side = Side { name, header, file: None, json: Vec::new() };
+            let mut side = Side { name, header, file: None, json: Vec::new(), message: None };
             if let Some(path) = path {
                 if !path.exists() {
                     let error = anyhow!("the schema file {} does not exist", path.display());
@@ -146,15 +156,20 @@ impl Decoder {
             failures: HashMap::new(),
             outage: None,
             sides: [key, value],
+            raw_keys: args.raw_keys,
             undecoded: 0,
         })
+    }
+
+    /// The key and the value, if they are to be decoded.
+    fn parts<'a>(&self, record: &RecordView<'a>) -> [Option<&'a [u8]>; 2] {
+        [record.key.filter(|_| !self.raw_keys), record.value]
     }
 
     /// The next schema that [`Self::fetch`] must get before the record is decoded.
     pub fn missing(&self, record: &RecordView<'_>) -> Option<SchemaId> {
         self.registry.as_ref()?;
-        let sides =
-            self.sides.iter().zip([record.key, record.value]).filter(|(it, _)| it.file.is_none());
+        let sides = self.sides.iter().zip(self.parts(record)).filter(|(it, _)| it.file.is_none());
         let mut ids =
             sides.filter_map(|(side, bytes)| Some(frame(record, side.header, bytes?)?.id));
         let has_failed =
@@ -192,12 +207,20 @@ impl Decoder {
     }
 
     /// The record with JSON for each side that can be decoded. Reports the sides that cannot.
-    pub fn decode<'a>(&'a mut self, record: &RecordView<'a>) -> (RecordView<'a>, Decoded) {
+    pub fn decode<'a>(&'a mut self, record: &RecordView<'a>) -> (RecordView<'a>, Decoded<'a>) {
         let (mut decoded, mut has_failed) = ([None; 2], false);
-        for (at, bytes) in [record.key, record.value].into_iter().enumerate() {
+        for (at, bytes) in self.parts(record).into_iter().enumerate() {
             let Some(bytes) = bytes else { continue };
             let frame = frame(record, self.sides[at].header, bytes);
+            let may_be_plain = at == 0
+                && self.sides[at].file.is_none()
+                && self.outage.is_none()
+                && NUMERIC_KEY_BYTES.contains(&bytes.len())
+                && frame.as_ref().is_some_and(|it| !it.is_in_header);
             decoded[at] = self.side(at, bytes, frame).unwrap_or_else(|cause| {
+                if may_be_plain {
+                    return None;
+                }
                 let RecordView { topic, partition, offset, .. } = record;
                 let side = self.sides[at].name;
                 let text = format!(
@@ -211,7 +234,8 @@ impl Decoder {
         self.undecoded += u64::from(has_failed);
         let json = |at: usize| decoded[at].map(|_| &*self.sides[at].json);
         let (key, value) = (json(0).or(record.key), json(1).or(record.value));
-        (RecordView { key, value, ..record.clone() }, decoded)
+        let named = [0, 1].map(|at| Some((decoded[at]?, self.sides[at].message.as_deref())));
+        (RecordView { key, value, ..record.clone() }, named)
     }
 
     fn side(
@@ -220,17 +244,17 @@ impl Decoder {
         bytes: &[u8],
         frame: Option<Frame>,
     ) -> Result<Option<Origin>, String> {
-        let Side { file, json, header, .. } = &mut self.sides[at];
+        let Side { file, json, header, message: name, .. } = &mut self.sides[at];
         if let Some((schema, message)) = file {
             let framed =
                 frame.map(|frame| decode_framed(schema, message.as_deref(), &frame, bytes, json));
             // Avro without framing may begin like an id.
-            if !matches!(framed, Some(Ok(()))) {
-                json.clear();
-                let bare = schema.decode(message.as_deref().unwrap_or(&[0]), bytes, json);
-                bare.or_else(|mismatch| framed.unwrap_or(Err(mismatch)))
-                    .map_err(|it| it.to_string())?;
-            }
+            *name = match framed {
+                Some(Ok(name)) => name,
+                failed => decode_message(schema, message.as_deref().unwrap_or(&[0]), bytes, json)
+                    .or_else(|mismatch| failed.unwrap_or(Err(mismatch)))
+                    .map_err(|it| it.to_string())?,
+            };
             return Ok(Some(Origin::File));
         }
         let Some(frame) = frame.filter(|_| self.registry.is_some()) else {
@@ -249,7 +273,8 @@ impl Decoder {
             return Err(format!("cannot get schema {id}: {cause}"));
         };
         let decoded = decode_framed(schema, None, &frame, bytes, json);
-        decoded.map(|()| Some(Origin::Registry(id))).map_err(|it| format!("with schema {id}: {it}"))
+        *name = decoded.map_err(|it| format!("with schema {id}: {it}"))?;
+        Ok(Some(Origin::Registry(id)))
     }
 
     /// # Errors
@@ -262,16 +287,32 @@ impl Decoder {
     }
 }
 
+/// Returns the name of a Protobuf message.
+fn decode_message(
+    schema: &Schema,
+    path: &[usize],
+    bytes: &[u8],
+    json: &mut Vec<u8>,
+) -> Result<Option<String>, Mismatch> {
+    json.clear();
+    schema.decode(path, bytes, json)?;
+    Ok(if schema.format() == Format::Protobuf { schema.record_name(path) } else { None })
+}
+
 fn decode_framed(
     schema: &Schema,
     chosen: Option<&[usize]>,
     frame: &Frame<'_>,
     whole: &[u8],
     json: &mut Vec<u8>,
-) -> Result<(), Mismatch> {
+) -> Result<Option<String>, Mismatch> {
     let mut decode = |framed: &[usize], rest| {
-        json.clear();
-        schema.decode(chosen.unwrap_or(framed), if frame.is_in_header { whole } else { rest }, json)
+        decode_message(
+            schema,
+            chosen.unwrap_or(framed),
+            if frame.is_in_header { whole } else { rest },
+            json,
+        )
     };
     if schema.format() != Format::Protobuf {
         return decode(&[], frame.rest);

@@ -194,6 +194,7 @@ fn read(path: &Path) -> anyhow::Result<String> {
 
 /// By the file's extension, or else by its content.
 fn format_of(path: &Path, text: &str) -> Format {
+    let text = &klog_schema::json::without_comments(text);
     let is_json_type = |name: &str| {
         ["object", "array", "string", "number", "integer", "boolean", "null"].contains(&name)
     };

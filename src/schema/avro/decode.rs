@@ -150,10 +150,7 @@ impl<'a> Decoder<'a> {
     fn fields(&mut self, record: &Record, depth: usize) -> Result<(), Mismatch> {
         self.out.push(b'{');
         for field in &record.fields {
-            // A name has no character that needs an escape.
-            self.out.push(b'"');
-            self.out.extend_from_slice(field.name.as_bytes());
-            self.out.extend_from_slice(b"\":");
+            self.out.extend_from_slice(&field.key);
             self.value(field.of, depth).map_err(|mismatch| mismatch.in_field(&field.name))?;
             self.out.push(b',');
         }
@@ -196,7 +193,8 @@ impl<'a> Decoder<'a> {
             _ => of.kinds().0,
         };
         if branch.wrapped_kinds & printed != 0 {
-            self.out.splice(start..start, format!("{{\"{}\":", of.label()).bytes());
+            self.out
+                .splice(start..start, std::iter::once(b'{').chain(crate::json::key(of.label())));
             self.out.push(b'}');
         }
         Ok(())

@@ -86,8 +86,10 @@ impl Encoder<'_> {
                 put_zigzag(self.out, number);
             }
             (Type::Long(form), _) => put_zigzag(self.out, integer(json, *form)?),
-            (Type::Float, _) => self.out.extend(float(json, f32::is_finite)?.to_le_bytes()),
-            (Type::Double, _) => self.out.extend(float(json, f64::is_finite)?.to_le_bytes()),
+            (Type::Float, _) => self.out.extend(float::<f32>(json, self.in_default)?.to_le_bytes()),
+            (Type::Double, _) => {
+                self.out.extend(float::<f64>(json, self.in_default)?.to_le_bytes())
+            }
             (Type::String, Json::String(text)) => put_sized(self.out, text.as_bytes()),
             (Type::Bytes(form), _) => {
                 let bytes = self.binary(json, *form, 0)?;
@@ -160,7 +162,7 @@ impl Encoder<'_> {
         })
     }
 
-    /// Accepts a bare value for the first branch that it fits, and `{"type": value}`.
+    /// Accepts a bare value for the branch that holds it best, and `{"type": value}`.
     fn union(&mut self, branches: &[Branch], json: &Json, depth: usize) -> Result<(), Mismatch> {
         let types = self.types;
         let given = match json {
@@ -185,7 +187,11 @@ impl Encoder<'_> {
             let fits = move |at: &usize| kinds(types[branches[*at].of].kinds()) & given != 0;
             (0..branches.len()).filter(fits).map(|at| (at, json))
         };
-        let bare = with(|(usual, _)| usual).chain(with(|(_, exception)| exception));
+        let in_default = self.in_default;
+        let is_inexact = |at: usize| !in_default && is_second_choice(&types[branches[at].of], json);
+        let usual =
+            |inexact| with(|(usual, _)| usual).filter(move |it| is_inexact(it.0) == inexact);
+        let bare = usual(false).chain(usual(true)).chain(with(|(_, exception)| exception));
         // A decimal may also be a string, and the default of any branch has the form of its base.
         let is_loose = self.in_default || given == kind::STRING;
         let others = (0..if is_loose { branches.len() } else { 0 }).map(|at| (at, json));
@@ -194,7 +200,16 @@ impl Encoder<'_> {
         for (at, value) in likely.iter().copied().chain(others) {
             put_zigzag(self.out, at as i64);
             match self.value(branches[at].of, value, depth) {
-                Ok(()) => return Ok(()),
+                Ok(()) if in_default || given != kind::OBJECT || !std::ptr::eq(value, json) => {
+                    return Ok(());
+                }
+                Ok(()) => {
+                    let rivals =
+                        (at + 1..branches.len()).filter(|it| is_inexact(*it) == is_inexact(at));
+                    return rivals.map(|it| branches[it].of).try_for_each(|rival| {
+                        self.check_rival(branches[at].of, rival, json, depth)
+                    });
+                }
                 Err(mismatch) if self.steps == 0 => return Err(mismatch),
                 Err(mismatch) => failures.push(mismatch),
             }
@@ -209,6 +224,30 @@ impl Encoder<'_> {
             let labels: Vec<&str> = branches.iter().map(|it| types[it.of].label()).collect();
             Mismatch::new(format!("{} fits none of {}", json.describe(), labels.join(", ")))
         }))
+    }
+
+    /// Refuses an object that a second record of the union holds too.
+    fn check_rival(
+        &mut self,
+        chosen: TypeIndex,
+        rival: TypeIndex,
+        json: &Json,
+        depth: usize,
+    ) -> Result<(), Mismatch> {
+        let (types, end) = (self.types, self.out.len());
+        let (Type::Record(one), Type::Record(other)) = (&types[chosen], &types[rival]) else {
+            return Ok(());
+        };
+        let tried = self.value(rival, json, depth);
+        self.out.truncate(end);
+        let (one, other) = (&one.name.full, &other.name.full);
+        match tried {
+            Ok(()) => Err(Mismatch::new(format!(
+                "the object fits both {one} and {other}; write it as {{\"{one}\": …}}"
+            ))),
+            Err(mismatch) if self.steps == 0 => Err(mismatch),
+            Err(_) => Ok(()),
+        }
     }
 
     /// A decimal is padded to `size` bytes.
@@ -255,6 +294,17 @@ impl Encoder<'_> {
     }
 }
 
+/// Whether a reader would see more than the value: defaults, or the stray digits of a float.
+fn is_second_choice(branch: &Type, json: &Json<'_>) -> bool {
+    match (branch, json) {
+        (Type::Record(record), Json::Object(members)) => record.fields.len() != members.len(),
+        (Type::Float, Json::Number(digits)) => {
+            digits.parse::<f32>().map(f64::from) != digits.parse()
+        }
+        _ => false,
+    }
+}
+
 fn integer(json: &Json<'_>, form: Option<TimeForm>) -> Result<i64, Mismatch> {
     match (json, form) {
         (Json::String(text), Some(form)) => form.parse(text),
@@ -268,12 +318,20 @@ fn integer(json: &Json<'_>, form: Option<TimeForm>) -> Result<i64, Mismatch> {
     }
 }
 
-fn float<T: std::str::FromStr + Copy>(
-    json: &Json<'_>,
-    is_finite: fn(T) -> bool,
-) -> Result<T, Mismatch> {
+fn float<T>(json: &Json<'_>, may_round: bool) -> Result<T, Mismatch>
+where
+    T: std::str::FromStr + Copy + Into<f64> + serde::Serialize,
+{
     let number = match json {
-        Json::Number(digits) => digits.parse().ok().filter(|number| is_finite(*number)),
+        Json::Number(digits) => {
+            match digits.parse::<T>().ok().filter(|it| (*it).into().is_finite()) {
+                Some(near) if !may_round && !crate::number::holds(near, digits) => {
+                    let near = serde_json::to_string(&near).unwrap_or_default();
+                    return Err(Mismatch::new(format!("{digits} would be rounded to {near}")));
+                }
+                number => number,
+            }
+        }
         Json::String(name) if matches!(&**name, "NaN" | "Infinity" | "-Infinity") => {
             name.parse().ok()
         }

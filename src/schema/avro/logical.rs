@@ -84,8 +84,11 @@ impl TimeForm {
                 (date.map(DateTime::from), "a date like 2026-01-31")
             }
             TimeForm::Time(_) => {
-                let time = text.parse::<Time>().ok();
-                (time.map(|time| EPOCH.date().to_datetime(time)), "a time like 18:30:00")
+                let time = text.parse::<Time>().ok().filter(|_| !text.contains(['+', '-', '[']));
+                (
+                    time.map(|time| EPOCH.date().to_datetime(time)),
+                    "a time without a zone, like 18:30:00",
+                )
             }
             TimeForm::Instant(_) => {
                 // jiff's timestamps end a day before 9999-12-31, which people use for "never".

@@ -5,6 +5,7 @@ mod canonical;
 mod compatibility;
 mod decode;
 mod encode;
+mod inline;
 mod logical;
 mod parse;
 #[cfg(test)]
@@ -12,23 +13,31 @@ mod tests;
 mod types;
 
 use self::types::{Type, Types};
-use super::json::{Json, schema_value};
+use super::json::{Json, schema_value, without_comments};
 use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
 
 pub struct AvroSchema {
     types: Types,
     canonical: String,
+    pub written_out: Option<String>,
+    /// The first name that only an old schema may have.
+    misspelt: Option<InvalidSchema>,
 }
 
 impl AvroSchema {
     pub fn parse(text: &str, imports: &[Import]) -> Result<AvroSchema, InvalidSchema> {
         let mut values = Vec::new();
         for import in imports {
-            values.push((import.name.as_str(), schema_value(Format::Avro, &import.text)?));
+            values.push((
+                import.name.as_str(),
+                schema_value(Format::Avro, &without_comments(&import.text))?,
+            ));
         }
-        let own = schema_value(Format::Avro, text)?;
+        let own = schema_value(Format::Avro, &without_comments(text))?;
         let canonical = canonical::text(&own);
-        Ok(AvroSchema { types: parse::types(&values, &own)?, canonical })
+        let (types, misspelt) = parse::types(&values, &own)?;
+        let written_out = inline::written_out(values, own).as_ref().map(canonical::text);
+        Ok(AvroSchema { types, canonical, written_out, misspelt })
     }
 
     pub fn canonical(&self) -> &str {
@@ -40,6 +49,7 @@ impl AvroSchema {
     }
 
     pub fn check_defaults(&self) -> Result<(), InvalidSchema> {
+        self.misspelt.clone().map_or(Ok(()), Err)?;
         for one in self.types.iter() {
             let Type::Record(record) = one else { continue };
             for field in record.fields.iter().filter(|field| field.default.is_some()) {

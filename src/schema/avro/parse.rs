@@ -2,7 +2,8 @@
 //!
 //! The rules are those of Apache Avro 1.12 for Java. Registries also hold schemas that Java
 //! refuses, so these pass too: a `type` that is itself a schema, any `order`, `aliases` that are no
-//! list of strings, and `bytes` beside `big-decimal` in a union. Defaults are checked on request.
+//! list of strings, and `bytes` beside `big-decimal` in a union. Names and defaults are checked
+//! on request.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt::Display;
@@ -21,19 +22,21 @@ const MAX_FORWARD_REFERENCES: usize = 10_000;
 type Keys = Map<String, Value>;
 type Parsed<T> = Result<T, InvalidSchema>;
 
-/// Each import has a name for messages. A schema sees the types of the imports before it.
-pub fn types(imports: &[(&str, Value)], own: &Value) -> Parsed<Types> {
+/// Each import has a name for messages. A schema sees the types of the imports before it. Also
+/// returns the first invalid name that the schema itself defines.
+pub fn types(imports: &[(&str, Value)], own: &Value) -> Parsed<(Types, Option<InvalidSchema>)> {
     let mut parser = Parser::default();
     for (name, schema) in imports {
         parser.document(Some(name), schema)?;
     }
     let root = parser.document(None, own)?;
-    Ok(Types::new(parser.all, root))
+    Ok((Types::new(parser.all, root), parser.misspelt))
 }
 
 #[derive(Default)]
 struct Parser<'a> {
     all: Vec<Type>,
+    misspelt: Option<InvalidSchema>,
     /// By full name.
     defined: HashMap<String, TypeIndex>,
     /// The placeholders in `all` for forward references, by full name.
@@ -150,7 +153,7 @@ impl<'a> Parser<'a> {
             }
             "bool" => return Err(self.invalid("\"bool\" is no type; write \"boolean\"")),
             _ if full.len() > 2 * MAX_NAME_BYTES + 1 => return Err(InvalidSchema::LongName),
-            _ => self.check_full_name(&full)?,
+            _ => {}
         }
         // The canonical text drops the enclosing namespace. The short name must not lead elsewhere.
         let (own_space, short) = full.rsplit_once('.').unwrap_or_default();
@@ -199,12 +202,13 @@ impl<'a> Parser<'a> {
                 return Err(InvalidSchema::LongName);
             }
             self.field = Some((index, name));
-            self.check_identifier(name, "name")?;
+            self.note_spelling(is_identifier(name), name, "name");
             if positions.insert(name.to_owned(), position).is_some() {
                 return Err(self.invalid("the record has two fields of this name"));
             }
             fields.push(Field {
                 name: name.to_owned(),
+                key: crate::json::key(name),
                 aliases: aliases(keys).map(str::to_owned).collect(),
                 default: keys.get("default").map(Value::to_string),
                 of: self.element(keys, "the field", "type", namespace(&full))?,
@@ -225,7 +229,7 @@ impl<'a> Parser<'a> {
             let Value::String(symbol) = symbol else {
                 return Err(self.invalid(format!("a {role} is not a string: {symbol}")));
             };
-            self.check_identifier(symbol, &role)?;
+            self.note_spelling(is_identifier(symbol), symbol, &role);
             if !seen.insert(symbol.as_str()) {
                 return Err(self.invalid(format!("{full} has the symbol {symbol} twice")));
             }
@@ -251,7 +255,7 @@ impl<'a> Parser<'a> {
         list.ok_or_else(|| self.invalid(format!("{} needs an array as {key:?}", of.full)))
     }
 
-    fn name(&self, keys: &Keys, of: &str, space: &str) -> Parsed<Name> {
+    fn name(&mut self, keys: &Keys, of: &str, space: &str) -> Parsed<Name> {
         let name = text(keys, "name").ok_or_else(|| self.invalid(format!("{of} has no name")))?;
         let space = text(keys, "namespace").unwrap_or(space);
         // Every use of a type repeats its namespace.
@@ -259,22 +263,19 @@ impl<'a> Parser<'a> {
             return Err(InvalidSchema::LongName);
         }
         let full = qualified(name, space);
-        self.check_full_name(&full)?;
+        if full.is_empty() || full.starts_with('.') || full.ends_with('.') {
+            return Err(self.invalid(format!("{full:?} is not a valid name")));
+        }
+        self.note_spelling(full.split('.').all(is_identifier), &full, "name");
         let aliases = aliases(keys).map(|alias| qualified(alias, namespace(&full))).collect();
         Ok(Name { full, aliases })
     }
 
-    fn check_full_name(&self, full: &str) -> Parsed<()> {
-        if full.split('.').all(is_identifier) { Ok(()) } else { Err(self.misspelt(full, "name")) }
-    }
-
-    fn check_identifier(&self, text: &str, role: &str) -> Parsed<()> {
-        if is_identifier(text) { Ok(()) } else { Err(self.misspelt(text, role)) }
-    }
-
-    fn misspelt(&self, text: &str, role: &str) -> InvalidSchema {
-        let rule = "use letters, digits and _, and no digit first";
-        self.invalid(format!("{text:?} is not a valid {role}; {rule}"))
+    fn note_spelling(&mut self, is_valid: bool, text: &str, role: &str) {
+        if !is_valid && self.import.is_none() && self.misspelt.is_none() {
+            let rule = "use letters, digits and _, and no digit first";
+            self.misspelt = Some(self.invalid(format!("{text:?} is not a valid {role}; {rule}")));
+        }
     }
 }
 
@@ -284,7 +285,7 @@ fn is_identifier(text: &str) -> bool {
 }
 
 /// A name with a dot ignores `space`. A leading dot stands for the empty namespace.
-fn qualified(name: &str, space: &str) -> String {
+pub fn qualified(name: &str, space: &str) -> String {
     match name.rsplit_once('.') {
         None if !space.is_empty() => format!("{space}.{name}"),
         Some(("", short)) => short.to_owned(),
@@ -292,7 +293,7 @@ fn qualified(name: &str, space: &str) -> String {
     }
 }
 
-fn namespace(full: &str) -> &str {
+pub fn namespace(full: &str) -> &str {
     full.rsplit_once('.').map_or("", |(space, _)| space)
 }
 

@@ -184,13 +184,16 @@ fn refusal_names_the_fault_and_its_place() {
         (r#"{"type":"record","name":"R"}"#, r#"R needs an array as "fields""#),
         (r#"{"type":"fixed","size":1}"#, "a fixed has no name"),
         (r#"{"type":"fixed","name":"F","size":-1}"#, "F needs a number of bytes"),
-        (r#"{"type":"fixed","name":"F","namespace":"a-b"}"#, r#""a-b.F" is not a valid name"#),
+        (
+            r#"{"type":"fixed","name":"F","namespace":"a-b","size":1}"#,
+            r#""a-b.F" is not a valid name"#,
+        ),
         (&enumeration(r#""symbols":["A","A"]"#), "E has the symbol A twice"),
         (&enumeration(r#""symbols":["a b"]"#), r#""a b" is not a valid symbol of E"#),
         (&enumeration(r#""symbols":[],"default":"A""#), r#"the default "A" is not a symbol of E"#),
     ];
     for (text, start) in cases {
-        match Schema::parse(Format::Avro, text, &[]).err() {
+        match Schema::parse(Format::Avro, text, &[]).and_then(|it| it.check_defaults()).err() {
             Some(InvalidSchema::Syntax { fault, .. }) if fault.starts_with(start) => {}
             other => panic!("{text}: {other:?}"),
         }

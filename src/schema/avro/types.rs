@@ -49,6 +49,8 @@ pub struct Record {
 
 pub struct Field {
     pub name: String,
+    /// `"name":`, escaped once for all records.
+    pub key: Vec<u8>,
     pub aliases: Vec<String>,
     pub of: TypeIndex,
     /// JSON, in the form that Avro prescribes for defaults.

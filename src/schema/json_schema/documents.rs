@@ -1,15 +1,21 @@
 //! A JSON Schema with its imports, and the targets of `$ref` among them.
 
 use std::collections::HashMap;
+use std::sync::Mutex;
 
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
+use super::labels::Labels;
+use super::prepare::{DATA, NAMED};
 use crate::InvalidSchema;
 use crate::limits::MAX_DEPTH;
 
 pub struct Documents {
-    pub own: Value,
+    /// Boxed to keep its address.
+    pub own: Box<Value>,
+    /// By the address of a document; filled on demand.
+    pub labels: Mutex<HashMap<usize, Labels>>,
     /// With the names of their references.
     pub imports: Vec<(String, Value)>,
 }
@@ -33,9 +39,37 @@ impl Documents {
         Node { all: self, document: &self.own, value: &self.own }
     }
 
+    /// The first schema in a document with an id or `#anchor`.
+    fn find<'a>(&self, document: &'a Value, label: &str) -> Option<&'a Value> {
+        let (mut all, address) = (self.labels.lock().ok()?, std::ptr::from_ref(document).addr());
+        all.entry(address).or_insert_with(|| Labels::of(document)).find(document, label)
+    }
+
+    /// A `$ref` whose target [`Node::target`] does not find.
+    pub fn unresolved(&self) -> Option<&str> {
+        let documents = self.imports.iter().map(|(_, it)| it).chain([&*self.own]);
+        let mut open: Vec<_> =
+            documents.map(|it| Node { all: self, document: it, value: it }).collect();
+        while let Some(node) = open.pop() {
+            let reference = node.value.get("$ref").and_then(Value::as_str);
+            if reference.is_some() && node.target().is_none() {
+                return reference;
+            }
+            open.extend(node.value.as_array().into_iter().flatten().map(|it| node.at(it)));
+            for (key, value) in node.value.as_object().into_iter().flatten() {
+                if NAMED.contains(&key.as_str()) {
+                    open.extend(children(value).map(|it| node.at(it)));
+                } else if !DATA.contains(&key.as_str()) {
+                    open.push(node.at(value));
+                }
+            }
+        }
+        None
+    }
+
     /// Refuses long chains of schemas that apply to the same value: a validator recurses on them.
     pub fn check_chains(&self) -> Result<(), InvalidSchema> {
-        let documents = self.imports.iter().map(|(_, it)| it).chain([&self.own]);
+        let documents = self.imports.iter().map(|(_, it)| it).chain([&*self.own]);
         let mut open: Vec<_> =
             documents.map(|it| Node { all: self, document: it, value: it }).collect();
         let mut lengths = HashMap::new();
@@ -76,16 +110,6 @@ fn children(value: &Value) -> impl Iterator<Item = &Value> {
     members.chain(value.as_array().into_iter().flatten())
 }
 
-/// The first schema in a document whose id or anchor `is_wanted`.
-fn find<'a>(value: &'a Value, is_wanted: &impl Fn(&str, &str) -> bool) -> Option<&'a Value> {
-    let has =
-        |key: &&str| value.get(key).and_then(Value::as_str).is_some_and(|it| is_wanted(key, it));
-    match ["$id", "id", "$anchor"].iter().any(has) {
-        true => Some(value),
-        false => children(value).find_map(|child| find(child, is_wanted)),
-    }
-}
-
 impl<'a> Node<'a> {
     /// Another schema of the same document.
     pub fn at(self, value: &'a Value) -> Node<'a> {
@@ -111,15 +135,12 @@ impl<'a> Node<'a> {
         let document = match imports.max_by_key(|(name, _)| (name == address, name.len())) {
             _ if address.is_empty() => self.document,
             Some((_, document)) => document,
-            None => find(self.document, &|_, id| is_named(id.trim_end_matches('#'), address))?,
+            None => self.all.find(self.document, address.trim_start_matches(['.', '/']))?,
         };
         let fragment = percent_decode_str(fragment).decode_utf8().ok()?;
-        let value = document.pointer(&fragment).or_else(|| {
-            find(document, &|key, id| match key {
-                "$anchor" => id == fragment,
-                _ => id.strip_prefix('#') == Some(&*fragment),
-            })
-        })?;
+        let value = document
+            .pointer(&fragment)
+            .or_else(|| self.all.find(document, &format!("#{fragment}")))?;
         Some(Node { all: self.all, document, value })
     }
 }

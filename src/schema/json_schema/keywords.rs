@@ -122,7 +122,13 @@ fn members<'a>(schema: Node<'a>, key: &str) -> impl Iterator<Item = (&'a String,
 }
 
 fn or_anything<'a>(schema: Node<'a>, key: &str) -> Node<'a> {
-    schema.get(key).unwrap_or(schema.at(&ANYTHING))
+    // Without subschemas that evaluate more, "unevaluated" means the same as "additional".
+    const EVALUATING: [&str; 7] =
+        ["allOf", "anyOf", "oneOf", "$ref", "if", "dependentSchemas", "contains"];
+    let rest =
+        if key == "additionalProperties" { "unevaluatedProperties" } else { "unevaluatedItems" };
+    let rest = schema.get(rest).filter(|_| EVALUATING.iter().all(|it| schema.get(it).is_none()));
+    schema.get(key).or(rest).unwrap_or(schema.at(&ANYTHING))
 }
 
 impl Check {
@@ -172,7 +178,13 @@ impl Check {
         }
         for (key, _, kind) in VERBATIM.into_iter().filter(|it| it.1 & types != 0) {
             let asserts = |it: &&Value| key != "uniqueItems" || **it == true;
-            if new.get(key).filter(asserts).is_some_and(|it| old.get(key) != Some(it)) {
+            let is_kept = |value: &Value| match value.as_object() {
+                Some(each) if kind == "DEPENDENCY_CHANGED" => {
+                    each.iter().all(|(name, it)| old[key].get(name) == Some(it))
+                }
+                _ => old.get(key) == Some(value),
+            };
+            if !new.get(key).filter(asserts).is_none_or(is_kept) {
                 accepts = self.refuse(kind, format!("the reader adds or changes {key}"));
             }
         }

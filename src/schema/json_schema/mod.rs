@@ -3,6 +3,8 @@
 mod compatibility;
 mod documents;
 mod keywords;
+mod labels;
+mod prepare;
 #[cfg(test)]
 mod tests;
 
@@ -14,13 +16,16 @@ use boon::{Compiler, Draft, SchemaIndex, Schemas, UrlLoader, ValidationError};
 use serde_json::Value;
 
 use self::documents::{Documents, is_named};
+use self::prepare::Preparation;
 use super::json::{self, Json, schema_value};
 use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
 
 /// The address of a schema without `$id`. Relative references resolve against its folder.
 const FOLDER: &str = "schema:///";
 const OWN_NAME: &str = "default";
-/// Each of `patternProperties` is compiled when the schema is parsed.
+/// boon compiles subschemas in quadratic time, so parsing consults it only up to this number.
+const MAX_COMPILED: usize = 4000;
+/// Each of `patternProperties` is compiled when schemas are compared.
 const MAX_PROPERTY_PATTERNS: usize = 200;
 /// The levels of a record that any stack has room for.
 const SHALLOW: usize = 6;
@@ -36,10 +41,11 @@ impl JsonSchema {
     pub fn parse(text: &str, imports: &[Import]) -> Result<JsonSchema, InvalidSchema> {
         let import = |it: &Import| Ok((it.name.clone(), schema_value(Format::Json, &it.text)?));
         let documents = Documents {
-            own: schema_value(Format::Json, text)?,
+            own: Box::new(schema_value(Format::Json, text)?),
+            labels: Default::default(),
             imports: imports.iter().map(import).collect::<Result<_, InvalidSchema>>()?,
         };
-        on_large_stack(|| compile(&documents, false).and_then(|_| documents.check_chains()))?;
+        on_large_stack(|| check(&documents).and_then(|()| documents.check_chains()))?;
         Ok(JsonSchema { text: text.to_owned(), documents, validator: OnceLock::new() })
     }
 
@@ -66,7 +72,10 @@ impl JsonSchema {
         let (schemas, root) = validator.as_ref().map_err(|it| Mismatch::new(it.to_string()))?;
         json::append_compact(json, out)?;
         let value = serde_json::from_slice(json).map_err(|it| Mismatch::new(it.to_string()))?;
-        let validate = || schemas.validate(&value, *root).map_err(|error| mismatch(&error));
+        let validate = || match schemas.validate(&value, *root) {
+            Err(error) if is_real(&error) => Err(mismatch(&error)),
+            _ => Ok(()),
+        };
         if json::is_deeper(json, SHALLOW) { on_large_stack(validate) } else { validate() }
     }
 }
@@ -82,10 +91,28 @@ fn on_large_stack<T: Send>(work: impl Fn() -> T + Sync) -> T {
     })
 }
 
+/// boon divides doubles for `multipleOf`, and so refuses 19.99 as a multiple of 0.01.
+fn is_real(error: &ValidationError<'_, '_>) -> bool {
+    use boon::ErrorKind::{AnyOf, Contains, MinContains, MultipleOf, OneOf};
+    match &error.kind {
+        MultipleOf { got, want } => {
+            !crate::number::is_multiple(&got.to_string(), &want.to_string())
+        }
+        AnyOf | Contains => error.causes.iter().all(is_real),
+        OneOf(None) => error.causes.iter().filter(|it| !is_real(it)).count() != 1,
+        OneOf(Some(_)) | MinContains { .. } => true,
+        _ => error.causes.is_empty() || error.causes.iter().any(is_real),
+    }
+}
+
 /// The most specific cause, as long as there is one cause and not a choice among several.
 fn mismatch(mut error: &ValidationError<'_, '_>) -> Mismatch {
     use boon::ErrorKind::{AnyOf, OneOf};
-    while let Some(cause) = error.causes.first().filter(|_| !matches!(error.kind, AnyOf | OneOf(_)))
+    while let Some(cause) = error
+        .causes
+        .iter()
+        .find(|it| is_real(it))
+        .filter(|_| !matches!(error.kind, AnyOf | OneOf(_)))
     {
         error = cause;
     }
@@ -113,19 +140,41 @@ impl UrlLoader for Imports {
     }
 }
 
-fn compile(all: &Documents, with_patterns: bool) -> Result<(Schemas, SchemaIndex), InvalidSchema> {
-    let mut property_patterns = 0;
-    let mut prepared = |document: &Value| {
-        let mut document = document.clone();
-        prepare(&mut document, with_patterns, &mut property_patterns);
-        document
-    };
-    let own = prepared(&all.own);
-    let documents = all.imports.iter().map(|(name, it)| (name.clone(), prepared(it))).collect();
-    if property_patterns > MAX_PROPERTY_PATTERNS {
-        let fault = format!("more than {MAX_PROPERTY_PATTERNS} patternProperties");
-        return Err(InvalidSchema::syntax(Format::Json, fault));
+/// Checks the form and the references. Only a producer needs the compiled schema.
+fn check(all: &Documents) -> Result<(), InvalidSchema> {
+    let invalid = |fault: String| InvalidSchema::syntax(Format::Json, fault);
+    let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
+    compiler.use_loader(Box::new(Imports { documents: Vec::new(), missing: Rc::default() }));
+    let mut preparation = Preparation::new(false);
+    for document in all.imports.iter().map(|(_, it)| it).chain([&*all.own]) {
+        let document = preparation.document(document);
+        let dialect =
+            match document.get("$schema").and_then(Value::as_str).and_then(Draft::from_url) {
+                Some(Draft::V4) => "http://json-schema.org/draft-04/schema",
+                Some(Draft::V6) => "http://json-schema.org/draft-06/schema",
+                Some(Draft::V7) | None => "http://json-schema.org/draft-07/schema",
+                Some(Draft::V2019_09) => "https://json-schema.org/draft/2019-09/schema",
+                Some(_) => "https://json-schema.org/draft/2020-12/schema",
+            };
+        let meta = compiler.compile(dialect, &mut schemas).map_err(|it| invalid(it.to_string()))?;
+        schemas.validate(&document, meta).map_err(|it| invalid(mismatch(&it).to_string()))?;
     }
+    if preparation.property_patterns > MAX_PROPERTY_PATTERNS {
+        return Err(invalid(format!("more than {MAX_PROPERTY_PATTERNS} patternProperties")));
+    }
+    match all.unresolved() {
+        None => Ok(()),
+        // boon also follows nested bases, and ignores unused definitions.
+        Some(_) if preparation.subschemas <= MAX_COMPILED => compile(all, false).map(drop),
+        Some(name) => Err(InvalidSchema::MissingImport { name: name.to_owned() }),
+    }
+}
+
+fn compile(all: &Documents, with_patterns: bool) -> Result<(Schemas, SchemaIndex), InvalidSchema> {
+    let mut preparation = Preparation::new(with_patterns);
+    let own = preparation.document(&all.own);
+    let documents =
+        all.imports.iter().map(|(name, it)| (name.clone(), preparation.document(it))).collect();
     let (missing, url) = (Rc::default(), format!("{FOLDER}{OWN_NAME}"));
     let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
     compiler.use_loader(Box::new(Imports { documents, missing: Rc::clone(&missing) }));
@@ -142,27 +191,4 @@ fn compile(all: &Documents, with_patterns: bool) -> Result<(Schemas, SchemaIndex
     compiler.add_resource(&url, own).map_err(refused)?;
     let root = compiler.compile(&url, &mut schemas).map_err(refused)?;
     Ok((schemas, root))
-}
-
-/// Removes what boon refuses but registries accept: unknown dialects, and patterns that look around.
-fn prepare(schema: &mut Value, with_patterns: bool, property_patterns: &mut usize) {
-    let looks_around = |it: &str| ["(?=", "(?!", "(?<=", "(?<!"].iter().any(|op| it.contains(op));
-    match schema {
-        Value::Array(items) => {
-            items.iter_mut().for_each(|item| prepare(item, with_patterns, property_patterns));
-        }
-        Value::Object(keys) => keys.retain(|key, value| match (key.as_str(), value) {
-            ("$schema", Value::String(url)) => Draft::from_url(url).is_some(),
-            ("pattern", Value::String(pattern)) => with_patterns && !looks_around(pattern),
-            ("const" | "enum", _) => true,
-            (key, value) => {
-                if key == "patternProperties" {
-                    *property_patterns += value.as_object().map_or(0, serde_json::Map::len);
-                }
-                prepare(value, with_patterns, property_patterns);
-                true
-            }
-        }),
-        _ => {}
-    }
 }

@@ -60,3 +60,17 @@ fn normalized_text_has_sorted_keys() {
     assert_eq!(schema.canonical(false), r#"{"type":"number","maximum":1.50}"#);
     assert_eq!(schema.canonical(true), r#"{"maximum":1.50,"type":"number"}"#);
 }
+
+#[test]
+fn change_behind_an_id_or_anchor_is_found() {
+    for (id, reference) in [("#a", "#a"), ("/c.json", "c.json")] {
+        let text = |of| {
+            format!(
+                r#"{{"$ref":"{reference}","definitions":{{"d":{{"anyOf":[{{"$id":"{id}","type":"{of}"}}]}}}}}}"#
+            )
+        };
+        let [narrow, wide] = ["integer", "number"].map(|of| parse(&text(of), &[]).expect("valid"));
+        assert_eq!(wide.incompatibilities(&narrow), []);
+        assert_ne!(narrow.incompatibilities(&wide), []);
+    }
+}

@@ -144,6 +144,8 @@ impl Check {
             let mut sources = BTreeMap::new();
             for field in oneof.fields().filter_map(|field| writer.get_field(field.number())) {
                 let source = oneof_of(&field).map(|it| it.name().to_owned());
+                // A renamed oneof is still the same one.
+                kept.extend(source.clone());
                 sources.insert(source.clone().unwrap_or(field.name().to_owned()), source.is_some());
             }
             if sources.len() > 1 {
@@ -163,8 +165,7 @@ impl Check {
             let Some(oneof) = oneof_of(&field).filter(|it| kept.contains(it.name())) else {
                 continue;
             };
-            let now_in = reader.get_field(field.number()).as_ref().and_then(oneof_of);
-            if now_in.is_none_or(|it| it.name() != oneof.name()) {
+            if reader.get_field(field.number()).is_none() {
                 let text = format!("the reader's oneof {} lacks the field", oneof.name());
                 self.refuse("ONEOF_FIELD_REMOVED", field.full_name(), text);
             }

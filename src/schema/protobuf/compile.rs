@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message as _;
-use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
+use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto, UninterpretedOption};
 use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
 use protox::file::{File, FileResolver, GoogleFileResolver};
 
-use super::built_in;
+use super::{built_in, editions};
 use crate::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
 use crate::{Format, Import, InvalidSchema};
 use klog_base::Order as _;
@@ -17,11 +17,30 @@ use klog_base::Order as _;
 /// The file name of the schema itself, as in Confluent's registry.
 const OWN_NAME: &str = "default";
 
-pub fn file(text: &str, imports: &[Import]) -> Result<FileDescriptor, InvalidSchema> {
+const META: &str = "confluent/meta.proto";
+/// The compiler searches the positions and the text for each error, so larger files lose them.
+const MAX_POSITIONS: usize = 3000;
+const MAX_SOURCE_BYTES: usize = 64 << 10;
+
+/// The treatment of custom options.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Options {
+    /// The imports define them.
+    Imported,
+    /// Kafka Connect uses those of [`META`] without importing it.
+    WithMeta,
+    Dropped,
+}
+
+pub fn file(
+    text: &str,
+    imports: &[Import],
+    options: Options,
+) -> Result<FileDescriptor, InvalidSchema> {
     let imports = imports.iter().map(|import| (import.name.as_str(), import.text.as_str()));
     let (mut files, mut depths) = (HashMap::new(), HashMap::new());
     for (name, text) in imports.chain([(OWN_NAME, text)]) {
-        let file = read(name, text)?;
+        let file = read(name, text, options)?;
         // The compiler follows imports recursively. Each file follows its own imports, so one
         // that comes later, or never, is missing here.
         let mut depth = 0;
@@ -86,14 +105,19 @@ fn refused(error: protox::Error) -> InvalidSchema {
     }
 }
 
-fn read(name: &str, text: &str) -> Result<File, InvalidSchema> {
+fn read(name: &str, text: &str, options: Options) -> Result<File, InvalidSchema> {
     let file = match STANDARD.decode(text.trim()) {
         Ok(bytes) if !bytes.is_empty() => from_descriptor(name, &bytes)?,
-        _ => from_text(name, text)?,
+        _ => from_text(name, text, options)?,
     };
     let proto = file.file_descriptor_proto();
     // The full name of each field repeats those around it.
-    match proto.package().len() > MAX_NAME_BYTES || has_long_name(&proto.message_type, 0) {
+    let services = proto.service.iter().map(|it| it.name());
+    let mut names =
+        services.chain(proto.enum_type.iter().map(|it| it.name())).chain([proto.package(), name]);
+    let is_long = names.any(|name| name.len() > MAX_NAME_BYTES);
+    drop(names);
+    match is_long || has_long_name(&proto.message_type, 0) {
         true => Err(InvalidSchema::LongName),
         false => Ok(file),
     }
@@ -102,7 +126,13 @@ fn read(name: &str, text: &str) -> Result<File, InvalidSchema> {
 fn has_long_name(messages: &[DescriptorProto], outer: usize) -> bool {
     messages.iter().any(|message| {
         let length = outer + message.name().len();
-        length > MAX_NAME_BYTES || has_long_name(&message.nested_type, length)
+        let enums = message.enum_type.iter().map(|it| it.name());
+        let mut inner = enums
+            .chain(message.oneof_decl.iter().map(|it| it.name()))
+            .chain(message.field.iter().map(|it| it.name()));
+        length > MAX_NAME_BYTES
+            || inner.any(|name| name.len() > MAX_NAME_BYTES)
+            || has_long_name(&message.nested_type, length)
     })
 }
 
@@ -126,17 +156,67 @@ fn has_option_text(message: &DynamicMessage) -> bool {
     })
 }
 
-fn from_text(name: &str, text: &str) -> Result<File, InvalidSchema> {
+fn from_text(name: &str, text: &str, options: Options) -> Result<File, InvalidSchema> {
     if is_too_deep(text) {
         return Err(InvalidSchema::TooDeep);
     }
-    let file = File::from_source(name, text).map_err(refused)?;
+    let edition = editions::of(text);
+    let file = match edition {
+        None => File::from_source(name, text),
+        Some("2023" | "2024") => File::from_source(name, &editions::as_proto2(text)),
+        Some(other) => return Err(invalid(format!("edition {other} is not 2023 or 2024"))),
+    };
+    let file = file.map_err(refused)?;
     let mut proto = file.file_descriptor_proto().clone();
+    let options = if edition.is_some() {
+        editions::apply_features(&mut proto);
+        Options::Dropped
+    } else {
+        options
+    };
+    let positions = proto.source_code_info.as_ref().map_or(0, |it| it.location.len());
+    if positions > MAX_POSITIONS || text.len() > MAX_SOURCE_BYTES || options != Options::Imported {
+        proto.source_code_info = None;
+    }
+    match options {
+        Options::WithMeta
+            if text.contains("(confluent.") && !proto.dependency.iter().any(|it| it == META) =>
+        {
+            proto.dependency.push(META.to_owned())
+        }
+        Options::Dropped => {
+            let mut message = descriptor(&proto.encode_to_vec()).map_err(invalid)?;
+            drop_custom_options(&mut message);
+            proto = message.transcode_to().map_err(invalid)?;
+        }
+        Options::Imported | Options::WithMeta => {}
+    }
     // Only the original file knows the lines for later errors.
-    Ok(match move_map_entries(&mut proto.message_type) {
+    Ok(match move_map_entries(&mut proto.message_type) || proto.source_code_info.is_none() {
         true => File::from_file_descriptor_proto(proto),
         false => file,
     })
+}
+
+fn drop_custom_options(message: &mut DynamicMessage) {
+    let is_custom = |option: &DynamicMessage| {
+        let option = option.transcode_to::<UninterpretedOption>();
+        option.is_ok_and(|it| {
+            editions::is_feature(&it) || it.name.iter().any(|part| part.is_extension)
+        })
+    };
+    for (field, value) in message.fields_mut() {
+        match value {
+            Value::List(options) if field.name() == "uninterpreted_option" => {
+                options.retain(|it| !it.as_message().is_some_and(is_custom))
+            }
+            Value::List(items) => {
+                items.iter_mut().filter_map(Value::as_message_mut).for_each(drop_custom_options)
+            }
+            Value::Message(inner) => drop_custom_options(inner),
+            _ => {}
+        }
+    }
 }
 
 /// Moves the messages that `map<…>` implies behind the declared ones, because the indexes in

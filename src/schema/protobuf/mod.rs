@@ -4,6 +4,8 @@
 mod built_in;
 mod compatibility;
 mod compile;
+mod editions;
+mod partial;
 mod print;
 #[cfg(test)]
 mod tests;
@@ -12,10 +14,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message as _;
 use prost_reflect::{
-    Cardinality, DynamicMessage, FileDescriptor, MessageDescriptor, ReflectMessage as _,
+    Cardinality, DynamicMessage, FileDescriptor, Kind, MessageDescriptor, ReflectMessage as _,
     SerializeOptions, Value,
 };
 
+use self::compile::Options;
+use super::json::Json;
+use super::number::holds;
 use super::{Import, Incompatibility, InvalidSchema, Mismatch, json};
 
 const AS_JSON: SerializeOptions = SerializeOptions::new()
@@ -25,15 +30,28 @@ const AS_JSON: SerializeOptions = SerializeOptions::new()
 
 pub struct ProtobufSchema {
     file: FileDescriptor,
+    /// The text, if it has an edition or undefined options, which `file` lacks.
+    verbatim: Option<String>,
 }
 
 impl ProtobufSchema {
     pub fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, InvalidSchema> {
-        Ok(ProtobufSchema { file: compile::file(text, imports)? })
+        let with = |options| {
+            let verbatim = (options == Options::Dropped || editions::of(text).is_some())
+                .then(|| text.trim().to_owned());
+            compile::file(text, imports, options).map(|file| ProtobufSchema { file, verbatim })
+        };
+        // Confluent's registry does not resolve custom options.
+        with(Options::Imported).or_else(|error| match error {
+            InvalidSchema::Syntax { .. } => {
+                with(Options::WithMeta).or_else(|_| with(Options::Dropped)).map_err(|_| error)
+            }
+            error => Err(error),
+        })
     }
 
     pub fn canonical(&self, normalize: bool) -> String {
-        print::file(&self.file, normalize)
+        self.verbatim.clone().unwrap_or_else(|| print::file(&self.file, normalize))
     }
 
     pub fn serialized(&self) -> String {
@@ -89,27 +107,86 @@ impl ProtobufSchema {
             let name = message.descriptor().full_name().to_owned();
             return Err(Mismatch::new(format!("no field of the data belongs to {name}")));
         }
-        let written =
-            message.serialize_with_options(&mut serde_json::Serializer::new(out), &AS_JSON);
-        written.map_err(|error| Mismatch::new(error.to_string()))
+        partial::write(message, out);
+        Ok(())
     }
 
     pub fn encode(&self, path: &[usize], json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
         // On one line, the column of an error is its position.
         let mut line = Vec::with_capacity(json.len());
         json::append_compact(json, &mut line)?;
-        let mut reader = serde_json::Deserializer::from_slice(&line);
-        let message = DynamicMessage::deserialize(self.message(path)?, &mut reader);
-        let message = message.map_err(|error| {
-            let (text, end) = (error.to_string(), error.column().saturating_sub(1));
-            let fault = text.rsplit_once(" at line ").map_or(&*text, |(fault, _)| fault);
-            let field = json::path_at_end(line.get(..end).unwrap_or_default());
-            Mismatch { field, ..Mismatch::new(fault) }
-        })?;
+        let tree = Json::parse(&line)?;
+        let message = match memchr::memmem::find(&line, partial::BYTES.as_bytes()) {
+            Some(_) => partial::read(&self.message(path)?, &tree)?,
+            None => from_json(self.message(path)?, &line)?,
+        };
         check_required(&message)?;
+        check_digits(&Kind::Message(message.descriptor()), &tree)?;
         out.extend(message.encode_to_vec());
         Ok(())
     }
+}
+
+fn from_json(message: MessageDescriptor, line: &[u8]) -> Result<DynamicMessage, Mismatch> {
+    let mut reader = serde_json::Deserializer::from_slice(line);
+    DynamicMessage::deserialize(message, &mut reader).map_err(|error| {
+        let (text, end) = (error.to_string(), error.column().saturating_sub(1));
+        let fault = text.rsplit_once(" at line ").map_or(&*text, |(fault, _)| fault);
+        let field = json::path_at_end(line.get(..end).unwrap_or_default());
+        Mismatch { field, ..Mismatch::new(fault) }
+    })
+}
+
+/// prost-reflect rounds floats, and integers that have a point or an exponent.
+fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
+    let digits: &str = match (kind, json) {
+        (_, Json::Array(items)) => {
+            return (items.iter().enumerate())
+                .try_for_each(|(at, item)| check_digits(kind, item).map_err(|it| it.in_item(at)));
+        }
+        (Kind::Message(message), Json::Object(members)) => {
+            return members.iter().try_for_each(|(name, value)| {
+                let field = match message.full_name() {
+                    "google.protobuf.Struct"
+                    | "google.protobuf.Value"
+                    | "google.protobuf.ListValue" => Some(kind.clone()),
+                    _ if message.is_map_entry() => message.get_field(2).map(|it| it.kind()),
+                    _ => message
+                        .get_field_by_name(name)
+                        .or_else(|| message.get_field_by_json_name(name))
+                        .map(|it| it.kind()),
+                };
+                field
+                    .map_or(Ok(()), |kind| check_digits(&kind, value))
+                    .map_err(|it| it.in_field(name))
+            });
+        }
+        // A wrapper, or a number in a `Struct`.
+        (Kind::Message(message), Json::Number(_)) => {
+            let wrapped = message.get_field_by_name("value").map(|it| it.kind());
+            return check_digits(
+                &wrapped.filter(|it| it.as_message().is_none()).unwrap_or(Kind::Double),
+                json,
+            );
+        }
+        (_, Json::Number(digits)) => digits,
+        (Kind::Float | Kind::Double, Json::String(digits))
+            if digits.ends_with(|it: char| it.is_ascii_digit()) =>
+        {
+            digits
+        }
+        _ => return Ok(()),
+    };
+    let is_exact = match kind {
+        Kind::Float => digits.parse::<f32>().is_ok_and(|it| holds(it, digits)),
+        Kind::Double => digits.parse::<f64>().is_ok_and(|it| holds(it, digits)),
+        _ => {
+            digits.parse::<i64>().is_ok()
+                || digits.parse::<u64>().is_ok()
+                || digits.parse::<f64>().is_ok_and(|it| crate::number::is_integer(it, digits))
+        }
+    };
+    if is_exact { Ok(()) } else { Err(Mismatch::new(format!("{digits} would be rounded"))) }
 }
 
 /// Readers refuse a message of proto2 that lacks a required field.

@@ -2,6 +2,7 @@
 
 mod commands;
 mod compatibility_tables;
+mod formats;
 mod records;
 mod registry;
 mod security;

@@ -157,3 +157,37 @@ fn terminal_gets_one_hint_about_decode() {
     screen.until_line(&["x02b"]);
     assert_eq!(screen.lines().iter().filter(|line| line.contains("--decode")).count(), 1);
 }
+
+#[test]
+fn copy_keeps_the_protobuf_message() {
+    let node = node();
+    node.write("doors.proto", "syntax = 'proto3'; message Opened {} message Closed {}");
+    node.refused(
+        "echo {} | klog produce doors --schema doors.proto --no-register",
+        1,
+        &["lacks this schema"],
+    );
+    let copied = node.shell(
+        "for it in Opened Closed; do echo {} | klog produce doors --schema doors.proto --message $it; done
+         klog consume doors -e --decode --format json > lines
+         klog produce copy --input json --schema doors-value < lines
+         klog consume copy -e --decode --where '.value_schema | IN(1, 2)' --select '[.offset, .value_message] | @csv, @tsv'");
+    assert_eq!(copied, "0,\"Opened\"\n0\tOpened\n1,\"Closed\"\n1\tClosed\n");
+    node.refused(
+        "klog produce copy --input json --schema doors-value --message Opened < lines",
+        1,
+        &["message Closed"],
+    );
+    node.refused(r#"klog consume doors -e --select '"[" * 500000 | fromjson'"#, 1, &["not JSON"]);
+}
+
+#[test]
+fn numeric_key_is_no_schema_id() {
+    let node = node();
+    node.write("long.avsc", r#""long""#);
+    let keys = node.shell(
+        r#"printf '{"key_base64":"%s","value":1}\n' AAABi8/laAE= AAAAAAGFhQE= | klog produce t --input json --schema long.avsc
+         klog consume t -e --decode --select .key_schema
+         klog consume t -e --decode --raw-keys --select .key_schema"#);
+    assert_eq!(keys, "null\n1\nnull\nnull\n");
+}

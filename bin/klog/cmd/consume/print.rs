@@ -116,7 +116,7 @@ impl Printer {
                 }
                 Ok(holds)
             };
-            match QueryInput::of(record, &mut self.scratch).and_then(run) {
+            match QueryInput::of(record, decoded, &mut self.scratch).and_then(run) {
                 Ok(true) => {}
                 Ok(false) => return Ok(()),
                 Err(cause) => {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use clap::ValueEnum;
 use klog_registry::client::RegistryClient;
 use klog_schema::framing::{self, KEY_HEADER, VALUE_HEADER};
-use klog_schema::{Mismatch, Schema};
+use klog_schema::{Format, Mismatch, Schema};
 use serde_json::value::RawValue;
 
 use crate::exit::{advise, usage};
@@ -37,6 +37,10 @@ pub struct EncodeArgs {
     /// The Protobuf message of --key-schema [default: the first]
     #[arg(long, value_name = "NAME", requires = "key_schema")]
     key_message: Option<String>,
+
+    /// Fail if the subject lacks a schema file, instead of registering it
+    #[arg(long)]
+    no_register: bool,
 
     /// The subject for a schema file [default: topic]
     #[arg(long, value_enum, value_name = "NAME")]
@@ -71,6 +75,9 @@ impl EncodeArgs {
     pub fn check(&self) -> anyhow::Result<()> {
         let is_file = |it: &Option<_>| matches!(it, Some(FileOrSubject::File(_)));
         let is_unused = !is_file(&self.schema) && !is_file(&self.key_schema);
+        if is_unused && self.no_register {
+            return Err(usage("--no-register needs a file in --schema or --key-schema"));
+        }
         match is_unused && (self.subject_strategy.is_some() || !self.reference.is_empty()) {
             true => Err(usage(
                 "--subject-strategy and --reference need a file in --schema or --key-schema",
@@ -87,6 +94,11 @@ pub struct Encoder {
     pub header: &'static str,
     schema: Schema,
     message: Vec<usize>,
+    /// The full name of `message`.
+    name: Option<String>,
+    /// Whether an option has chosen `message`.
+    is_chosen: bool,
+    id: Option<i32>,
     prefix: Vec<u8>,
 }
 
@@ -110,7 +122,15 @@ pub async fn encoders(
                 return Err(no_registry(&format!("{named} is no file, and a subject")));
             }
             (Some(FileOrSubject::Subject(named)), Some(registry)) => {
-                let found = named.fetch(registry, false).await?;
+                let found = named.fetch(registry, false).await.map_err(|error| {
+                    let is_like_file =
+                        [".json", ".proto"].iter().any(|it| named.subject.ends_with(it));
+                    if is_like_file {
+                        error.context(format!("there is no file {named}"))
+                    } else {
+                        error
+                    }
+                })?;
                 (
                     registry.parse(&found.subject, &found.definition).await.map_err(explain)?,
                     Some(found.id),
@@ -119,6 +139,9 @@ pub async fn encoders(
             (Some(FileOrSubject::File(_)), None) if args.subject_strategy.is_some() => {
                 return Err(no_registry("--subject-strategy"));
             }
+            (Some(FileOrSubject::File(_)), None) if args.no_register => {
+                return Err(no_registry("--no-register"));
+            }
             (Some(FileOrSubject::File(path)), None) => {
                 (SchemaFile::load(path, None, &args.reference, None).await?.schema, None)
             }
@@ -126,7 +149,7 @@ pub async fn encoders(
                 let file = SchemaFile::load(path, None, &args.reference, Some(registry)).await?;
                 let name = file.schema.record_name(&choose(&file.schema)?);
                 let subject = subject(args.subject_strategy, topic, side, name)?;
-                let id = id_of(&file, &subject, registry).await;
+                let id = id_of(&file, &subject, registry, !args.no_register).await;
                 (
                     file.schema,
                     Some(id.with_context(|| {
@@ -135,9 +158,10 @@ pub async fn encoders(
                 )
             }
         };
-        let message = choose(&schema)?;
+        let (is_chosen, message) = (message.is_some(), choose(&schema)?);
+        let name = schema.record_name(&message);
         let prefix = id.map_or(Vec::new(), |id| framing::prefix(id, &message));
-        Ok(Some(Encoder { side, header, schema, message, prefix }))
+        Ok(Some(Encoder { side, header, schema, message, name, is_chosen, id, prefix }))
     };
     Ok([
         side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?,
@@ -164,16 +188,43 @@ fn subject(
 }
 
 /// A lookup comes first: it needs no right to register.
-async fn id_of(file: &SchemaFile, subject: &str, registry: &RegistryClient) -> anyhow::Result<i32> {
+async fn id_of(
+    file: &SchemaFile,
+    subject: &str,
+    registry: &RegistryClient,
+    may_register: bool,
+) -> anyhow::Result<i32> {
     let definition = file.definition()?;
     match registry.look_up(subject, definition, false).await.map_err(explain)? {
         Some(known) => Ok(known.id),
+        None if !may_register => {
+            anyhow::bail!("the subject lacks this schema, and --no-register is set")
+        }
         None => registry.register(subject, definition, false, [None; 2]).await.map_err(explain),
     }
 }
 
 impl Encoder {
-    pub fn encode(&self, json: &[u8]) -> Result<Bytes, Mismatch> {
+    /// The Protobuf message that a line names, if it is not the encoder's own.
+    fn other_message(&self, named: Option<&str>) -> Result<Option<Vec<usize>>, Mismatch> {
+        let is_other = self.schema.format() == Format::Protobuf && named != self.name.as_deref();
+        let Some(name) = named.filter(|_| is_other) else { return Ok(None) };
+        let option = if self.header == KEY_HEADER { "--key-message" } else { "--message" };
+        match (self.schema.message_path(named), self.is_chosen) {
+            (Ok(path), false) => Ok(Some(path)),
+            (Ok(path), true) if path != self.message => Err(Mismatch::new(format!(
+                "the line has the message {name}, but {option} selects another"
+            ))),
+            (_, true) => Ok(None),
+            (Err(unknown), false) => Err(Mismatch::new(format!("{unknown}; {option} selects one"))),
+        }
+    }
+
+    pub fn encode(&self, json: &[u8], message: Option<&str>) -> Result<Bytes, Mismatch> {
+        if let Some(path) = self.other_message(message)? {
+            let mut out = self.id.map_or(Vec::new(), |id| framing::prefix(id, &path));
+            return self.schema.encode(&path, json, &mut out).map(|()| out.into());
+        }
         let mut out = Vec::with_capacity(self.prefix.len() + json.len());
         out.extend_from_slice(&self.prefix);
         self.schema.encode(&self.message, json, &mut out)?;
@@ -181,16 +232,21 @@ impl Encoder {
     }
 }
 
+/// The JSON of a key or value, and the Protobuf message that its line names.
+type Taken<'a> = Option<(&'a str, Option<&'a str>)>;
+
 /// For `--input json`: takes the JSON of the sides with an encoder out of a line, and leaves null.
 /// A side that is null or in base64 stays; `None` if the line is no object.
-pub fn take_json<'a>(line: &'a [u8], encoders: &Encoders) -> Option<(Bytes, [Option<&'a str>; 2])> {
+pub fn take_json<'a>(line: &'a [u8], encoders: &Encoders) -> Option<(Bytes, [Taken<'a>; 2])> {
     let mut members: BTreeMap<String, &RawValue> = serde_json::from_slice(line).ok()?;
     let taken = encoders.each_ref().map(|encoder| {
         let side = encoder.as_ref()?.side;
         // Only this member tells a null that a schema has encoded from a tombstone.
         let was_decoded = members.remove(&format!("{side}_schema")).is_some();
         let json = std::mem::replace(members.get_mut(side)?, RawValue::NULL).get();
-        (was_decoded || json != "null").then_some(json)
+        let message = members.remove(&format!("{side}_message")).map(RawValue::get);
+        let message = message.filter(|it| *it != "null").map(|it| it.trim_matches('"'));
+        (was_decoded || json != "null").then_some((json, message))
     });
     Some((serde_json::to_vec(&members).ok()?.into(), taken))
 }

@@ -74,10 +74,15 @@ impl RecordParser {
     }
 
     /// Encodes the key or the value if it has a schema.
-    fn encoded(&self, side: usize, text: Option<Bytes>) -> Result<Option<Bytes>, InvalidRecord> {
+    fn encoded(
+        &self,
+        side: usize,
+        message: Option<&str>,
+        text: Option<Bytes>,
+    ) -> Result<Option<Bytes>, InvalidRecord> {
         let (Some(encoder), Some(json)) = (&self.encoders[side], &text) else { return Ok(text) };
         let json = json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json);
-        encoder.encode(json).map(Some).map_err(|mismatch| {
+        encoder.encode(json, message).map(Some).map_err(|mismatch| {
             let fault = match serde_json::from_slice::<serde::de::IgnoredAny>(json) {
                 Err(_) if json.trim_ascii().is_empty() => {
                     "it is empty; --null-marker '' writes null".to_owned()
@@ -112,9 +117,12 @@ impl RecordParser {
         };
         // No JSON is empty, and `consume -K` prints a null key as it prints a null value.
         let is_null = |key: &Bytes| key.is_empty() || self.null_marker.as_ref() == Some(key);
-        let key =
-            self.encoded(KEY, key.filter(|key| self.encoders[KEY].is_none() || !is_null(key)))?;
-        let value = self.encoded(VALUE, self.null_if_marked(Some(value)))?;
+        let key = self.encoded(
+            KEY,
+            None,
+            key.filter(|key| self.encoders[KEY].is_none() || !is_null(key)),
+        )?;
+        let value = self.encoded(VALUE, None, self.null_if_marked(Some(value)))?;
         Ok(self.record(key, value, self.partition, self.timestamp, Vec::new()))
     }
 
@@ -123,9 +131,14 @@ impl RecordParser {
         let taken = if has_schema { take_json(text, &self.encoders) } else { None };
         let (line, json) = taken.as_ref().map_or((text, [None; 2]), |(line, json)| (line, *json));
         let mut parsed = parse_json(line).map_err(InvalidRecord::Json)?;
-        let [key, value] = json.map(|json| json.map(|json| text.slice_ref(json.as_bytes())));
-        let key = self.encoded(KEY, self.key.clone().or(key))?;
-        let value = self.encoded(VALUE, value)?;
+        let [key, value] = json.map(|json| json.map(|(json, _)| text.slice_ref(json.as_bytes())));
+        let messages = json.map(|json| json?.1);
+        let key = self.encoded(
+            KEY,
+            messages[KEY].filter(|_| self.key.is_none()),
+            self.key.clone().or(key),
+        )?;
+        let value = self.encoded(VALUE, messages[VALUE], value)?;
         for (encoder, _) in
             self.encoders.iter().zip([&key, &value]).filter(|(_, new)| new.is_some())
         {
