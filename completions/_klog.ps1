@@ -803,6 +803,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('check', 'check', [CompletionResultType]::ParameterValue, 'Check whether a schema is compatible with a subject')
             [CompletionResult]::new('delete', 'delete', [CompletionResultType]::ParameterValue, 'Delete subjects, or single versions')
             [CompletionResult]::new('config', 'config', [CompletionResultType]::ParameterValue, 'Show or set the compatibility level and the mode')
+            [CompletionResult]::new('check-takeover', 'check-takeover', [CompletionResultType]::ParameterValue, 'List what klog could not serve in place of a registry')
             break
         }
         'klog;schemas;list' {
@@ -847,6 +848,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
         'klog;schemas;register' {
             [CompletionResult]::new('--type', '--type', [CompletionResultType]::ParameterName, 'The language of FILE [default: by its name and content]')
             [CompletionResult]::new('--reference', '--reference', [CompletionResultType]::ParameterName, 'Resolve a name in the schema with a version of a subject')
+            [CompletionResult]::new('-I', '-I ', [CompletionResultType]::ParameterName, 'Find the imports of a Protobuf file in this folder')
+            [CompletionResult]::new('--proto-path', '--proto-path', [CompletionResultType]::ParameterName, 'Find the imports of a Protobuf file in this folder')
             [CompletionResult]::new('--id', '--id', [CompletionResultType]::ParameterName, 'Give the schema this id; the subject must be in the mode IMPORT')
             [CompletionResult]::new('--as-version', '--as-version', [CompletionResultType]::ParameterName, 'With --id: give the schema this version')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
@@ -871,6 +874,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
         'klog;schemas;check' {
             [CompletionResult]::new('--type', '--type', [CompletionResultType]::ParameterName, 'The language of FILE [default: by its name and content]')
             [CompletionResult]::new('--reference', '--reference', [CompletionResultType]::ParameterName, 'Resolve a name in the schema with a version of a subject')
+            [CompletionResult]::new('-I', '-I ', [CompletionResultType]::ParameterName, 'Find the imports of a Protobuf file in this folder')
+            [CompletionResult]::new('--proto-path', '--proto-path', [CompletionResultType]::ParameterName, 'Find the imports of a Protobuf file in this folder')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
             [CompletionResult]::new('--registry', '--registry', [CompletionResultType]::ParameterName, 'The address of the schema registry')
             [CompletionResult]::new('-X', '-X ', [CompletionResultType]::ParameterName, 'Set a client property, such as basic.auth.user.info')
@@ -925,6 +930,24 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Set the mode IMPORT although schemas exist')
             [CompletionResult]::new('--reset', '--reset', [CompletionResultType]::ParameterName, 'Let the subject follow the registry''s settings again')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the planned changes, but change nothing')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')
+            [CompletionResult]::new('--wide', '--wide', [CompletionResultType]::ParameterName, 'Show all columns of tables that do not fit')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'klog;schemas;check-takeover' {
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
+            [CompletionResult]::new('--registry', '--registry', [CompletionResultType]::ParameterName, 'The address of the schema registry')
+            [CompletionResult]::new('-X', '-X ', [CompletionResultType]::ParameterName, 'Set a client property, such as basic.auth.user.info')
+            [CompletionResult]::new('--property', '--property', [CompletionResultType]::ParameterName, 'Set a client property, such as basic.auth.user.info')
+            [CompletionResult]::new('--command-config', '--command-config', [CompletionResultType]::ParameterName, 'Read client properties from a Java properties file')
+            [CompletionResult]::new('--profile', '--profile', [CompletionResultType]::ParameterName, 'Read client properties from a file in your config folder')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request to the registry [default: 30s]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Log more to stderr; -vv logs even more')
             [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Log only errors, and show no progress or notes')

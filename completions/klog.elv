@@ -769,6 +769,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand check 'Check whether a schema is compatible with a subject'
             cand delete 'Delete subjects, or single versions'
             cand config 'Show or set the compatibility level and the mode'
+            cand check-takeover 'List what klog could not serve in place of a registry'
         }
         &'klog;schemas;list'= {
             cand --format 'How to print the result'
@@ -810,6 +811,8 @@ set edit:completion:arg-completer[klog] = {|@words|
         &'klog;schemas;register'= {
             cand --type 'The language of FILE [default: by its name and content]'
             cand --reference 'Resolve a name in the schema with a version of a subject'
+            cand -I 'Find the imports of a Protobuf file in this folder'
+            cand --proto-path 'Find the imports of a Protobuf file in this folder'
             cand --id 'Give the schema this id; the subject must be in the mode IMPORT'
             cand --as-version 'With --id: give the schema this version'
             cand --format 'How to print the result'
@@ -833,6 +836,8 @@ set edit:completion:arg-completer[klog] = {|@words|
         &'klog;schemas;check'= {
             cand --type 'The language of FILE [default: by its name and content]'
             cand --reference 'Resolve a name in the schema with a version of a subject'
+            cand -I 'Find the imports of a Protobuf file in this folder'
+            cand --proto-path 'Find the imports of a Protobuf file in this folder'
             cand --format 'How to print the result'
             cand --registry 'The address of the schema registry'
             cand -X 'Set a client property, such as basic.auth.user.info'
@@ -885,6 +890,23 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --force 'Set the mode IMPORT although schemas exist'
             cand --reset 'Let the subject follow the registry''s settings again'
             cand --dry-run 'Print the planned changes, but change nothing'
+            cand -v 'Log more to stderr; -vv logs even more'
+            cand --verbose 'Log more to stderr; -vv logs even more'
+            cand -q 'Log only errors, and show no progress or notes'
+            cand --quiet 'Log only errors, and show no progress or notes'
+            cand --wide 'Show all columns of tables that do not fit'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'klog;schemas;check-takeover'= {
+            cand --format 'How to print the result'
+            cand --registry 'The address of the schema registry'
+            cand -X 'Set a client property, such as basic.auth.user.info'
+            cand --property 'Set a client property, such as basic.auth.user.info'
+            cand --command-config 'Read client properties from a Java properties file'
+            cand --profile 'Read client properties from a file in your config folder'
+            cand --timeout 'Time limit for a request to the registry [default: 30s]'
+            cand --color 'When to use colours'
             cand -v 'Log more to stderr; -vv logs even more'
             cand --verbose 'Log more to stderr; -vv logs even more'
             cand -q 'Log only errors, and show no progress or notes'

@@ -67,7 +67,9 @@ impl Export {
                 && !except.iter().any(|it| it.regex.is_match(name))
         };
         let mut state = State::read(admin, &is_wanted).await?;
-        state.topics.retain(|name, _| is_wanted(name) && !name.holds_state());
+        let mut topics = std::mem::take(&mut state.topics);
+        topics.retain(|name, _| is_wanted(name) && !state.holds_state(name));
+        state.topics = topics;
         if let Ok(Some(acls)) = &mut state.acls {
             acls.retain(|acl| topic_of(acl).map_or(only.is_none(), is_wanted));
         }

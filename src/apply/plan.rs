@@ -57,7 +57,8 @@ impl Plan {
             }
         }
         for name in state.topics.keys().filter(|name| !manifest.topics.contains_key(*name)) {
-            if !name.holds_state() && manifest.claims(Topics, Some(name)) && plan.may_delete() {
+            if !state.holds_state(name) && manifest.claims(Topics, Some(name)) && plan.may_delete()
+            {
                 let line = Line::new(Verb::Delete, "topic", Some(name.to_string()));
                 let line = line.with_loss(Some("deletes all its records".to_owned()));
                 plan.add(Action::DeleteTopic(name.clone()), line, None);

@@ -28,6 +28,8 @@ pub struct State {
     pub configs: Section<Values>,
     /// Without the internal ones.
     pub topics: BTreeMap<TopicName, Topic>,
+    /// The topics that the brokers name for their schema registry.
+    registry_topics: Vec<String>,
     /// `None` if the cluster has no authorizer.
     pub acls: Section<Option<Vec<Acl>>>,
     pub quotas: Section<BTreeMap<QuotaEntity, BTreeMap<String, f64>>>,
@@ -73,6 +75,11 @@ impl Values {
 }
 
 impl State {
+    /// Whether the cluster, its registry or a tool keeps its state in the topic.
+    pub fn holds_state(&self, topic: &TopicName) -> bool {
+        topic.holds_state() || self.registry_topics.iter().any(|it| it == topic.as_str())
+    }
+
     /// Reads the configs of those topics that are `wanted`; the others seem to have none.
     ///
     /// # Errors
@@ -117,7 +124,14 @@ impl State {
             all
         });
         let cluster = cluster?;
+        let brokers = cluster.brokers.iter().map(|it| ConfigResource::Broker(Some(it.id)));
+        let mut registry_topics = Vec::new();
+        for entries in settings::configs(admin, brokers).await.into_values().flatten() {
+            let named = entries.into_iter().find(|it| it.name == "klog.schema.registry.topic");
+            registry_topics.extend(named.and_then(|it| it.value));
+        }
         Ok(State {
+            registry_topics,
             brokers: cluster.brokers.len(),
             cluster_id: cluster.cluster_id,
             configs: entries.map(|it| Values::of(it, ConfigSource::DynamicDefaultBroker)),

@@ -165,6 +165,8 @@ broker_config! {
         "The address of the schema registry, as `host:port`.";
     "klog.schema.registry.security.listener", String, "empty" " (the first listener)", registry_security_listener: Option<String>, |v| Some(v.trim().to_ascii_uppercase()).filter(|name| !name.is_empty()), show |it| it.as_deref().unwrap_or_default(),
         "The name of the listener whose certificate and logins the schema registry has.";
+    "klog.schema.registry.topic", String, "_schemas", registry_topic: String, |v| super::registry::topic(v)?,
+        "The topic that holds the schemas of the registry, like `kafkastore.topic` of Confluent's. It must be the same on all nodes.";
     "klog.scrub.bytes.per.second", Long, "10485760" " (10 MiB)", scrub_bytes_per_second: u64, |v| number(v, 0, LONG)? as u64,
         "The speed of the background check of data from before the last start, in bytes per second. With 0, klog checks data only when a client fetches it.";
     "klog.sendfile", Boolean, "true", sendfile: bool, |v| boolean(v)?,

@@ -7,6 +7,13 @@ use super::security_protocol::SecurityProtocol;
 const ADDRESS: &str = "klog.schema.registry.listener";
 const MODEL: &str = "klog.schema.registry.security.listener";
 
+pub(super) fn topic(value: &str) -> Result<String, String> {
+    match klog_base::TopicName::new(value.trim()).map_err(|error| error.to_string())? {
+        name if name.is_internal() => Err(format!("the brokers manage {name}")),
+        name => Ok(name.to_string()),
+    }
+}
+
 impl BrokerConfig {
     /// The listener whose certificate and logins the registry has.
     pub fn registry_model(&self) -> Option<&Listener> {

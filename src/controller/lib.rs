@@ -57,7 +57,7 @@ impl Controller {
         store: Arc<ControllerStore>,
         cluster_id: String,
         endpoint: BrokerEndpoint,
-        topics: Vec<(&'static str, usize)>,
+        topics: Vec<(String, usize)>,
         tasks: &Tasks,
     ) -> Arc<Controller> {
         let sessions = Sessions::new(config.broker_session_ms, &Image::default(), 0);

@@ -45,14 +45,17 @@ impl CoordinatorTopic {
     }
 
     /// The wanted replicas of each of these topics.
-    pub fn replicas(config: &BrokerConfig) -> Vec<(&'static str, usize)> {
+    pub fn replicas(config: &BrokerConfig) -> Vec<(String, usize)> {
         let wanted = |configured: Option<i16>| {
             configured.and_then(|count| usize::try_from(count).ok()).unwrap_or(MOST_REPLICAS)
         };
         vec![
-            (CoordinatorTopic::Offsets.name(), wanted(config.offsets_replication_factor)),
-            (CoordinatorTopic::Transactions.name(), wanted(config.transactions_replication_factor)),
-            (CoordinatorTopic::Shares.name(), wanted(config.shares_replication_factor)),
+            (CoordinatorTopic::Offsets.name().into(), wanted(config.offsets_replication_factor)),
+            (
+                CoordinatorTopic::Transactions.name().into(),
+                wanted(config.transactions_replication_factor),
+            ),
+            (CoordinatorTopic::Shares.name().into(), wanted(config.shares_replication_factor)),
         ]
     }
 

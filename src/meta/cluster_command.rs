@@ -72,7 +72,7 @@ pub enum ClusterCommand {
     BalanceLeaders,
     /// Gives internal topics more replicas once there are more brokers.
     SpreadInternalTopics {
-        topics: Vec<(&'static str, usize)>,
+        topics: Vec<(String, usize)>,
     },
     /// Elects leaders where unclean elections are allowed and the only way, some at a time.
     ElectUncleanly,

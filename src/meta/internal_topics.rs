@@ -8,7 +8,7 @@ use super::reassignment::move_to;
 
 /// Moves partitions of these topics, each with the wanted number of replicas, unless there are fewer
 /// brokers.
-pub(super) fn spread(image: &Image, topics: &[(&'static str, usize)]) -> Vec<MetadataRecord> {
+pub(super) fn spread(image: &Image, topics: &[(String, usize)]) -> Vec<MetadataRecord> {
     let mut records = Vec::new();
     for (name, wanted) in topics {
         let Some(topic) = image.topic(name) else { continue };
@@ -62,7 +62,7 @@ mod tests {
     fn internal_topics_grow_with_the_cluster_up_to_their_replicas() {
         for (brokers, expected) in [(1, 1), (2, 2), (3, 3), (5, 3)] {
             let mut image = image(brokers);
-            let records = spread(&image, &[(TOPIC, 3), ("__missing", 3)]);
+            let records = spread(&image, &[(TOPIC.into(), 3), ("__missing".into(), 3)]);
             assert_eq!(records.is_empty(), expected == 1);
             records.iter().for_each(|record| image.replay(record).unwrap());
             for partition in &image.topic(TOPIC).unwrap().partitions {
@@ -70,7 +70,7 @@ mod tests {
                 assert_eq!(lasting, expected, "{brokers} brokers: {partition:?}");
                 assert!(partition.replicas.contains(&1), "the data stay until others have them");
             }
-            assert!(spread(&image, &[(TOPIC, 3)]).is_empty(), "a partition moves once");
+            assert!(spread(&image, &[(TOPIC.into(), 3)]).is_empty(), "a partition moves once");
         }
     }
 }

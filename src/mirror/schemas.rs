@@ -158,8 +158,8 @@ impl Import<'_> {
         let Registries { from, to } = self.registries;
         let Some(other) = found(to.definition(id).await)? else { return Ok(false) };
         let is_same = other == *definition
-            || from.parse("", definition).await?.canonical(true)
-                == to.parse("", &other).await?.canonical(true);
+            || from.schema(id, "").await?.canonical(true)
+                == to.schema(id, "").await?.canonical(true);
         is_same.then_some(true).ok_or(SchemaFault::OtherSchema(id))
     }
 
@@ -174,7 +174,11 @@ impl Import<'_> {
             let at = VersionChoice::Number(version);
             let registered = from.version(&subject, at, true).await?;
             for reference in &registered.definition.references {
-                Box::pin(self.subject(reference.subject.clone())).await?;
+                let referred = klog_registry::qualified(
+                    klog_registry::context_of(&subject),
+                    &reference.subject,
+                );
+                Box::pin(self.subject(referred)).await?;
             }
             let has_id =
                 self.target_has(SchemaId::Number(registered.id), &registered.definition).await?;

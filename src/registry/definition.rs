@@ -5,6 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
+use super::annotations;
 use klog_base::Order as _;
 use klog_schema::framing::Guid;
 use klog_schema::{Format, Schema};
@@ -17,10 +18,10 @@ pub struct Definition {
     pub schema_type: Format,
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Vec::is_empty")]
     pub references: Vec<Reference>,
-    /// Stored for clients; the registry does not interpret it.
+    /// Tags of fields, and properties.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<Value>,
-    /// The same: clients run the rules.
+    /// Clients run the rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule_set: Option<Value>,
     pub schema: String,
@@ -45,17 +46,33 @@ fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
 }
 
 impl Definition {
-    /// The id that headers carry. For a schema without annotations it is Confluent's: the MD5 of
-    /// the text and the references.
+    /// The id that headers carry, as Confluent's registry computes it.
     pub(super) fn guid(&self) -> Guid {
+        let mut hash = self.hash_of_text();
+        annotations::hash(self.metadata.as_ref(), self.rule_set.as_ref(), &mut hash);
+        Guid(hash.finalize().into())
+    }
+
+    /// The GUID over the JSON of the annotations. Stored records may name a schema by it.
+    pub(super) fn json_guid(&self) -> Guid {
+        let mut hash = self.hash_of_text();
+        self.metadata.iter().chain(&self.rule_set).for_each(|it| hash.update(it.to_string()));
+        Guid(hash.finalize().into())
+    }
+
+    pub(super) fn has_annotations_of(&self, other: &Definition) -> bool {
+        annotations::are_equal(&self.metadata, &other.metadata)
+            && annotations::are_equal(&self.rule_set, &other.rule_set)
+    }
+
+    fn hash_of_text(&self) -> Md5 {
         let mut hash = Md5::new_with_prefix(&self.schema);
         for Reference { name, subject, version } in &self.references {
             hash.update(name);
             hash.update(subject);
             hash.update(version.to_be_bytes());
         }
-        self.metadata.iter().chain(&self.rule_set).for_each(|it| hash.update(it.to_string()));
-        Guid(hash.finalize().into())
+        hash
     }
 
     /// Covers the text and the references of `parsed`, which is this definition.

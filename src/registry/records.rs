@@ -21,7 +21,7 @@ pub enum Change {
     },
     Config {
         subject: Option<String>,
-        value: Option<Config>,
+        value: Option<Box<Config>>,
     },
     Mode {
         subject: Option<String>,
@@ -45,6 +45,12 @@ pub struct VersionValue {
     pub id: i32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guid: Option<String>,
+    /// Confluent's form of the GUID, in base64.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub md5: Option<String>,
+    /// The time of the record, in ms.
+    #[serde(skip)]
+    pub timestamp: Option<i64>,
     #[serde(flatten)]
     pub definition: Definition,
     #[serde(default)]
@@ -97,6 +103,8 @@ impl Change {
         fn read<T: for<'de> Deserialize<'de>>(it: Option<&[u8]>) -> serde_json::Result<Option<T>> {
             it.map(serde_json::from_slice).transpose()
         }
+        // Karapace's tombstones are empty.
+        let value = value.filter(|it| !it.is_empty());
         if key == HIGHEST_ID_KEY {
             return Ok(read(value)?.map(|Id { id }| Change::HighestId(id)));
         }
@@ -105,7 +113,10 @@ impl Change {
             ("SCHEMA", Some(subject), Some(version)) => {
                 Some(Change::Version { subject, version, value: read(value)? })
             }
-            ("CONFIG", subject, _) => Some(Change::Config { subject, value: read(value)? }),
+            ("CONFIG", subject, _) => Some(Change::Config {
+                subject,
+                value: read(value)?.map(Config::without_record_fields).map(Box::new),
+            }),
             ("MODE", subject, _) => {
                 Some(Change::Mode { subject, value: read(value)?.map(|ModeValue { mode }| mode) })
             }
@@ -138,7 +149,7 @@ impl Change {
                 record("SCHEMA", (Some(subject), Some(*version)), value.as_ref())
             }
             Change::Config { subject, value } => {
-                record("CONFIG", (subject.as_deref(), None), *value)
+                record("CONFIG", (subject.as_deref(), None), value.as_ref())
             }
             Change::Mode { subject, value } => {
                 record("MODE", (subject.as_deref(), None), value.map(|mode| ModeValue { mode }))

@@ -12,9 +12,9 @@ use bytes::Bytes;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
+use super::State;
 use super::api::{self, ApiError, Body, Outcome, Request, Rights};
 use super::records::Change;
-use super::{State, TOPIC};
 use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
 use klog_http::Budget;
 use klog_record::{
@@ -235,7 +235,9 @@ impl<S: Store> Registry<S> {
         let has_shrunk = end.get() < before.next && replayed.next == before.next;
         if replayed.topic != Some(topic) || has_shrunk {
             if replayed.next > 0 {
-                tracing::warn!("{TOPIC} was replaced or has lost records; reading it again");
+                tracing::warn!(
+                    "the registry's topic was replaced or has lost records; reading it again"
+                );
             }
             let mut state = State::default();
             state.replay(Change::HighestId(replayed.state.highest_id()));
@@ -275,7 +277,12 @@ impl Replayed {
                 for record in batch.records(MAX_DECOMPRESSED_BYTES).map_err(|it| damaged(&it))? {
                     let record = record.map_err(|error| damaged(&error))?;
                     if record.offset >= at {
-                        self.apply(record.offset, record.key.as_deref(), record.value.as_deref());
+                        self.apply(
+                            record.offset,
+                            record.timestamp,
+                            record.key.as_deref(),
+                            record.value.as_deref(),
+                        );
                     }
                 }
             }
@@ -284,18 +291,25 @@ impl Replayed {
         Ok(self)
     }
 
-    fn apply(&mut self, offset: i64, key: Option<&[u8]>, value: Option<&[u8]>) {
+    fn apply(&mut self, offset: i64, timestamp: i64, key: Option<&[u8]>, value: Option<&[u8]>) {
         let change = Change::parse(key.unwrap_or_default(), value).unwrap_or_else(|error| {
             let (kind, column) = (error.classify(), error.column());
             tracing::warn!(
                 offset,
                 ?kind,
                 column,
-                "skipped a record of {TOPIC} that klog cannot read"
+                "skipped a record of the registry's topic that klog cannot read"
             );
             Change::salvage(value)
         });
-        change.into_iter().for_each(|change| self.state.replay(change));
+        let Some(mut change) = change else { return };
+        if let Change::Version { value: Some(value), .. } = &mut change {
+            value.timestamp = Some(timestamp);
+        }
+        if let Some(warning) = self.state.warning_about(&change) {
+            tracing::warn!(offset, "{warning}");
+        }
+        self.state.replay(change);
     }
 }
 

@@ -1,4 +1,4 @@
-//! The compatibility level and the mode, of the registry or of one subject.
+//! The config and the mode, of the registry, a context or a subject.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,6 +6,7 @@ use std::str::FromStr;
 use serde::de::IntoDeserializer as _;
 use serde::de::value::{Error, StrDeserializer};
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 /// Which earlier versions a new one is checked against, and in which direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,23 +51,56 @@ pub enum Mode {
     Import,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Config {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub compatibility_level: Option<Level>,
+macro_rules! config {
+    ($($(#[$doc:meta])* $name:ident: $type:ty,)*) => {
+        #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        pub struct Config {
+            $(
+                $(#[$doc])*
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                pub $name: Option<$type>,
+            )*
+            /// Settings of another registry, which klog keeps but does not obey.
+            #[serde(flatten)]
+            pub unsupported: Map<String, Value>,
+        }
+
+        impl Config {
+            /// Takes from `other` the supported settings that this config lacks.
+            pub fn or(self, other: &Config) -> Config {
+                Config { $($name: self.$name.or_else(|| other.$name.clone()),)* ..self }
+            }
+        }
+    };
+}
+
+config! {
+    compatibility_level: Level,
     /// Whether schemas are normalized when a request does not ask for it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub normalize: Option<bool>,
+    normalize: bool,
+    /// The subject that requests for this one mean.
+    alias: String,
+    /// A property of the metadata. Only versions with the same value must be compatible.
+    compatibility_group: String,
+    /// Whether the property `confluent:reserved` forbids fields.
+    validate_fields: bool,
+    /// With `false`, a new schema may have the faults that stored ones may have.
+    validate_new_schemas: bool,
+    default_metadata: Value,
+    override_metadata: Value,
+    default_rule_set: Value,
+    override_rule_set: Value,
 }
 
 impl Config {
-    /// Takes from `other` what this config does not set.
-    pub fn or(self, other: Config) -> Config {
-        Config {
-            compatibility_level: self.compatibility_level.or(other.compatibility_level),
-            normalize: self.normalize.or(other.normalize),
-        }
+    /// Drops the unknown members that are no settings, or are switched off.
+    pub(super) fn without_record_fields(mut self) -> Config {
+        self.unsupported.retain(|key, value| {
+            !matches!(key.as_str(), "subject" | "ts" | "offset" | "createTs")
+                && !matches!(value, Value::Null | Value::Bool(false))
+        });
+        self
     }
 }
 

@@ -3,15 +3,21 @@
 
 use std::sync::{Arc, OnceLock};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use imbl::{OrdMap, OrdSet};
 
 use super::definition::Fingerprint;
 use super::imports::{self, Unresolved, context_of, qualified};
 use super::records::{Change, VersionValue};
 use super::settings::Config;
+use super::words::Words;
 use super::{Definition, Level, Mode};
 use klog_schema::Schema;
 use klog_schema::framing::Guid;
+
+/// The context whose settings apply where no others do.
+const GLOBAL_CONTEXT: &str = ":.__GLOBAL:";
 
 /// A subject and a version.
 type Place = (Arc<str>, i32);
@@ -25,6 +31,10 @@ pub(super) struct Version {
     pub guid: Guid,
     pub deleted: bool,
     pub definition: Definition,
+    pub timestamp: Option<i64>,
+    /// The position among all versions in the topic. The first version with an id owns it.
+    pub sequence: u64,
+    words: OnceLock<Words>,
     /// Without and with normalization; `None` if the schema does not parse. Replay parses nothing.
     fingerprints: [OnceLock<Option<Fingerprint>>; 2],
 }
@@ -36,9 +46,10 @@ pub struct State {
     by_guid: OrdSet<([u8; 16], Place)>,
     /// A version, and one that refers to it.
     referrers: OrdSet<(Place, Place)>,
-    configs: OrdMap<Option<String>, Config>,
+    configs: OrdMap<Option<String>, Arc<Config>>,
     modes: OrdMap<Option<String>, Mode>,
     highest_id: i32,
+    sequence: u64,
 }
 
 fn first_place() -> Place {
@@ -55,22 +66,83 @@ impl Version {
         references.map(|it| (qualified(context_of(&self.subject), &it.subject).into(), it.version))
     }
 
+    fn guids(&self) -> Vec<Guid> {
+        match &self.definition {
+            Definition { metadata: None, rule_set: None, .. } => vec![self.guid],
+            annotated => vec![self.guid, annotated.guid(), annotated.json_guid()],
+        }
+    }
+
+    pub fn context(&self) -> &str {
+        context_of(&self.subject)
+    }
+
+    pub fn words(&self) -> &Words {
+        self.words.get_or_init(|| Words::of(&self.definition.schema))
+    }
+
     pub fn to_change(&self, deleted: bool) -> Change {
-        let (guid, definition) = (Some(self.guid.to_string()), self.definition.clone());
-        let value = Some(Box::new(VersionValue { id: self.id, guid, definition, deleted }));
+        let value = Some(Box::new(VersionValue {
+            deleted,
+            ..VersionValue::new(self.id, self.guid, self.definition.clone())
+        }));
         Change::Version { subject: self.subject.to_string(), version: self.version, value }
     }
 }
 
+impl VersionValue {
+    pub(super) fn new(id: i32, guid: Guid, definition: Definition) -> VersionValue {
+        let md5 = (guid != definition.guid()).then(|| STANDARD.encode(guid.0));
+        VersionValue {
+            id,
+            guid: Some(guid.to_string()),
+            md5,
+            timestamp: None,
+            definition,
+            deleted: false,
+        }
+    }
+}
+
+/// The keys of the settings that apply to a subject or a context, the strongest first.
+fn scopes(subject: Option<&str>) -> [Option<&str>; 4] {
+    [subject, subject.map(context_of).filter(|it| !it.is_empty()), None, Some(GLOBAL_CONTEXT)]
+}
+
 impl State {
+    /// Describes a record of another registry that klog cannot serve as it was meant.
+    pub(super) fn warning_about(&self, change: &Change) -> Option<String> {
+        match change {
+            Change::Version { subject, value: Some(new), .. } => {
+                let other = self.with_id(new.id).find(|it| it.context() == context_of(subject))?;
+                (other.definition.schema != new.definition.schema).then(|| format!(
+"id {} has different schemas in the subjects {:?} and {subject:?}; a request without a subject gets the earlier one", new.id, other.subject))
+            }
+            Change::Config { subject, value: Some(config) } if !config.unsupported.is_empty() => {
+                let keys = Vec::from_iter(config.unsupported.keys());
+                let scope =
+                    subject.as_ref().map_or("the registry".to_owned(), |it| format!("{it:?}"));
+                Some(format!("ignoring the unsupported settings {keys:?} of {scope}"))
+            }
+            _ => None,
+        }
+    }
+
     pub fn replay(&mut self, change: Change) {
         match change {
             Change::Version { subject, version, value } => {
                 let subject: Arc<str> = subject.into();
+                let before = self.version(&subject, version).map(|it| (it.id, it.sequence));
                 self.remove(&(subject.clone(), version));
                 let Some(value) = value else { return };
-                let VersionValue { id, guid, definition, deleted } = *value;
-                let guid = guid.and_then(|it| it.parse().ok()).unwrap_or_else(|| definition.guid());
+                let VersionValue { id, guid, md5, timestamp, definition, deleted } = *value;
+                let md5 = || Some(Guid(STANDARD.decode(md5?).ok()?.try_into().ok()?));
+                let guid = guid
+                    .and_then(|it| it.parse().ok())
+                    .or_else(md5)
+                    .unwrap_or_else(|| definition.guid());
+                self.sequence += 1;
+                let sequence = before.filter(|it| it.0 == id).map_or(self.sequence, |it| it.1);
                 let fingerprints = Default::default();
                 self.insert(Version {
                     subject,
@@ -79,10 +151,15 @@ impl State {
                     guid,
                     deleted,
                     definition,
+                    timestamp,
+                    sequence,
+                    words: OnceLock::new(),
                     fingerprints,
                 });
             }
-            Change::Config { subject, value: Some(it) } => drop(self.configs.insert(subject, it)),
+            Change::Config { subject, value: Some(it) } => {
+                drop(self.configs.insert(subject, it.into()))
+            }
             Change::Config { subject, value: None } => drop(self.configs.remove(&subject)),
             Change::Mode { subject, value: Some(it) } => drop(self.modes.insert(subject, it)),
             Change::Mode { subject, value: None } => drop(self.modes.remove(&subject)),
@@ -94,8 +171,9 @@ impl State {
                 deleted.into_iter().for_each(|it| self.insert(it));
             }
             Change::ClearSubject { subject } => {
-                let is_meant =
-                    |it: &&Version| subject.as_ref().is_none_or(|one| **one == *it.subject);
+                let is_meant = |it: &&Version| {
+                    subject.as_ref().is_none_or(|one| **one == *it.subject || one == it.context())
+                };
                 let cleared =
                     self.all().filter(|it| it.deleted).filter(is_meant).map(Version::place);
                 cleared.collect::<Vec<_>>().iter().for_each(|place| self.remove(place));
@@ -107,7 +185,7 @@ impl State {
     fn insert(&mut self, version: Version) {
         self.highest_id = self.highest_id.max(version.id);
         self.by_id.insert((version.id, version.place()));
-        self.by_guid.insert((version.guid.0, version.place()));
+        self.by_guid.extend(version.guids().iter().map(|guid| (guid.0, version.place())));
         self.referrers.extend(version.referred().map(|referred| (referred, version.place())));
         self.versions.insert(version.place(), Arc::new(version));
     }
@@ -115,7 +193,9 @@ impl State {
     fn remove(&mut self, place: &Place) {
         let Some(version) = self.versions.remove(place) else { return };
         self.by_id.remove(&(version.id, place.clone()));
-        self.by_guid.remove(&(version.guid.0, place.clone()));
+        for guid in version.guids() {
+            self.by_guid.remove(&(guid.0, place.clone()));
+        }
         for referred in version.referred() {
             self.referrers.remove(&(referred, place.clone()));
         }
@@ -171,15 +251,17 @@ impl State {
         self.indexed(&self.referrers, version.place())
     }
 
-    pub(super) fn own_config(&self, subject: Option<&str>) -> Option<Config> {
-        self.configs.get(&subject.map(str::to_owned)).copied()
+    pub(super) fn own_config(&self, subject: Option<&str>) -> Option<&Config> {
+        self.configs.get(&subject.map(str::to_owned)).map(|it| &**it)
     }
 
     /// The config that applies; it always has a level.
     pub(super) fn config(&self, subject: Option<&str>) -> Config {
-        let default = Config { compatibility_level: Some(Level::default()), normalize: None };
-        let [own, global] = [subject, None].map(|it| self.own_config(it).unwrap_or_default());
-        own.or(global).or(default)
+        let layers = scopes(subject).into_iter().filter_map(|it| self.own_config(it));
+        let mut config = layers.fold(Config::default(), Config::or);
+        config.compatibility_level.get_or_insert(Level::default());
+        config.alias = self.own_config(subject).and_then(|it| it.alias.clone());
+        config
     }
 
     pub(super) fn own_mode(&self, subject: Option<&str>) -> Option<Mode> {
@@ -188,10 +270,8 @@ impl State {
 
     /// The mode that applies.
     pub(super) fn mode(&self, subject: Option<&str>) -> Mode {
-        match self.own_mode(None).unwrap_or_default() {
-            Mode::ReadonlyOverride => Mode::ReadonlyOverride,
-            global => self.own_mode(subject).unwrap_or(global),
-        }
+        let modes = || scopes(subject).into_iter().filter_map(|it| self.own_mode(it));
+        modes().find(|it| *it == Mode::ReadonlyOverride).or(modes().next()).unwrap_or_default()
     }
 
     /// Parses a definition for a subject, with the versions that it refers to.
@@ -202,9 +282,16 @@ impl State {
     }
 
     pub(super) fn fingerprint(&self, of: &Version, normalize: bool) -> Option<Fingerprint> {
-        *of.fingerprints[usize::from(normalize)].get_or_init(|| {
-            let parsed = self.parse(&of.subject, &of.definition).ok()?;
-            Some(of.definition.fingerprint(&parsed, normalize))
-        })
+        let cell = &of.fingerprints[usize::from(normalize)];
+        if let Some(known) = cell.get() {
+            return *known;
+        }
+        match self.parse(&of.subject, &of.definition) {
+            // An import may still bring the reference.
+            Err(Unresolved::Missing { .. }) => None,
+            parsed => {
+                *cell.get_or_init(|| Some(of.definition.fingerprint(&parsed.ok()?, normalize)))
+            }
+        }
     }
 }

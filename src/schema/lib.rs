@@ -18,6 +18,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use self::error::{Incompatibility, InvalidSchema, Mismatch};
+pub use self::protobuf::imported_paths;
 
 use self::avro::AvroSchema;
 use self::json_schema::JsonSchema;
@@ -166,6 +167,27 @@ impl Schema {
             Parsed::Protobuf(schema) => Some(schema.message(message).ok()?.full_name().to_owned()),
             Parsed::Json(schema) => schema.title().map(str::to_owned),
         }
+    }
+
+    /// The fields of the Avro record or of the outermost Protobuf messages, or the `properties`.
+    pub fn field_names(&self) -> Vec<String> {
+        if let Parsed::Protobuf(schema) = &self.0 {
+            let messages = (0..).map_while(|at| schema.message(&[at]).ok());
+            return messages
+                .flat_map(|it| Vec::from_iter(it.fields().map(|field| field.name().to_owned())))
+                .collect();
+        }
+        let root: serde_json::Value =
+            serde_json::from_str(&self.canonical(false)).unwrap_or_default();
+        if self.format() == Format::Json {
+            return root["properties"]
+                .as_object()
+                .into_iter()
+                .flat_map(|it| it.keys().cloned())
+                .collect();
+        }
+        let fields = root["fields"].as_array().into_iter().flatten();
+        fields.filter_map(|it| Some(it["name"].as_str()?.to_owned())).collect()
     }
 
     /// Appends a key or value, without its framing, as JSON on one line.

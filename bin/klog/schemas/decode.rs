@@ -185,8 +185,9 @@ impl Decoder {
             let cause = match &self.outage {
                 Some((cause, since)) if since.elapsed() < RETRY_AFTER => cause.clone(),
                 _ => {
-                    match async { registry.parse("", &registry.definition(id).await?).await }.await
-                    {
+                    let key = record.key.and_then(|key| frame(record, KEY_HEADER, key));
+                    let side = if key.is_some_and(|it| it.id == id) { "key" } else { "value" };
+                    match registry.schema(id, &format!("{}-{side}", record.topic)).await {
                         Ok(schema) => {
                             self.schemas.insert(id, schema);
                             continue;

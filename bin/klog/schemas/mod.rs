@@ -3,6 +3,7 @@
 
 mod decode;
 mod source;
+mod tree;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use klog_registry::client::{RegistryClient, RegistryError};
 
 pub use self::decode::{DecodeArgs, Decoder, is_framed};
 pub use self::source::{FileOrSubject, NamedSource, SchemaFile, SubjectVersion};
+pub use self::tree::ProtoTree;
 
 use crate::client_args::ClientArgs;
 use crate::connect::Properties;

@@ -94,6 +94,17 @@ impl NamedSource {
         NamedSource::with(text, |source| SubjectVersion::parse(source).map(FileOrSubject::Subject))
     }
 
+    /// A registry looks for the references of `subject` in its context.
+    pub fn in_context_of(&self, subject: &str) -> NamedSource {
+        let mut named = self.clone();
+        if let FileOrSubject::Subject(it) = &mut named.source
+            && !it.subject.starts_with(":.")
+        {
+            it.subject.insert_str(0, klog_registry::context_of(subject));
+        }
+        named
+    }
+
     fn with(
         text: &str,
         parse: fn(&str) -> Result<FileOrSubject, String>,
@@ -178,7 +189,7 @@ impl SchemaFile {
     }
 }
 
-fn read(path: &Path) -> anyhow::Result<String> {
+pub(super) fn read(path: &Path) -> anyhow::Result<String> {
     let read = || -> anyhow::Result<String> {
         let mut bytes = Vec::new();
         // UTF-16 has two bytes for each one of the limit.

@@ -20,7 +20,7 @@ use klog_http::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{BindError, ConnectionPermit};
 use klog_node::{Access, Node, Right};
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
-use klog_registry::{MAX_RECORD_BYTES, Registry, TOPIC};
+use klog_registry::{MAX_RECORD_BYTES, Registry};
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 
@@ -33,8 +33,12 @@ pub async fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
 }
 
 /// The topic that the controller gives more replicas when brokers join.
-pub fn replicas(config: &BrokerConfig) -> Vec<(&'static str, usize)> {
-    config.registry_listener.iter().map(|_| (TOPIC, store::MOST_REPLICAS)).collect()
+pub fn replicas(config: &BrokerConfig) -> Vec<(String, usize)> {
+    config
+        .registry_listener
+        .iter()
+        .map(|_| (config.registry_topic.clone(), store::MOST_REPLICAS))
+        .collect()
 }
 
 /// Serves until the broker stops.
@@ -47,7 +51,7 @@ pub fn start(node: &Arc<Node>, server: Server) {
     }
     node.tasks.spawn(server.serve_api(service.clone()));
     // The first request creates the topic, when more brokers are there to hold its replicas.
-    if node.image().topic(TOPIC).is_some() {
+    if node.image().topic(&node.config.registry_topic).is_some() {
         node.tasks.spawn(async move {
             let start = Instant::now();
             match service.registry.load().await {
@@ -84,6 +88,7 @@ impl Service {
             path: request.head.uri.path().to_owned(),
             query: request.head.uri.query().unwrap_or_default().to_owned(),
             body: Default::default(),
+            cluster_id: self.node.cluster_id.clone(),
             accepts_new_fields: request.header("confluent-accept-unknown-properties").is_some(),
         };
         let acls = || Arc::new(Acls(Access::of_registry(&self.node, principal.clone(), address)));
@@ -105,7 +110,9 @@ impl Service {
 
     /// Only a request that passes the ACLs, of a client with some right, creates the topic.
     async fn ask(&self, asked: Request, acls: Arc<Acls>, user: &str) -> Result<Body, ApiError> {
-        if let Some(access) = acls.0.as_ref().filter(|it| it.image.topic(TOPIC).is_none()) {
+        if let Some(access) =
+            acls.0.as_ref().filter(|it| it.image.topic(&self.node.config.registry_topic).is_none())
+        {
             let has_rights = [ResourceType::Topic, ResourceType::Cluster]
                 .into_iter()
                 .any(|it| access.has_grants(it));

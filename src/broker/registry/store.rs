@@ -1,5 +1,5 @@
-//! Reads and writes `_schemas`: directly if this broker leads it, else through its leader's
-//! listener for other brokers.
+//! Reads and writes the registry's topic: directly if this broker leads it, else through its
+//! leader's listener for other brokers.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use klog_meta::{ConfigResource, NewTopic};
 use klog_node::Node;
 use klog_partition::{Partition, Slot};
 use klog_record::{Batch, Checked};
-use klog_registry::{MAX_RECORD_BYTES, Store, StoreError, TOPIC, TopicEnd};
+use klog_registry::{MAX_RECORD_BYTES, Store, StoreError, TopicEnd};
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic};
 use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
@@ -42,9 +42,13 @@ fn only<T>(found: Option<(i16, T)>) -> Result<T, StoreError> {
 }
 
 impl SchemasTopic {
+    fn name(&self) -> &str {
+        &self.0.config.registry_topic
+    }
+
     fn leader(&self) -> Result<(TopicId, Leader), StoreError> {
         let (image, absent) = (self.0.image(), StoreError::Code(ErrorCode::LeaderNotAvailable));
-        let topic = image.topic(TOPIC).ok_or(absent.clone())?;
+        let topic = image.topic(self.name()).ok_or(absent.clone())?;
         let first = topic.partitions.iter().find(|it| it.partition_id == 0 && it.leader >= 0);
         let first = first.ok_or(absent.clone())?;
         if first.leader != self.0.config.node_id {
@@ -57,9 +61,10 @@ impl SchemasTopic {
     }
 
     async fn create(&self) -> Result<(), StoreError> {
-        if self.0.is_in_trash(TOPIC) {
+        if self.0.is_in_trash(self.name()) {
             return Err(StoreError::Unusable(format!(
-                "it was deleted; `klog topics undelete {TOPIC}` brings the schemas back"
+                "it was deleted; `klog topics undelete {}` brings the schemas back",
+                self.name()
             )));
         }
         let replicas =
@@ -73,7 +78,7 @@ impl SchemasTopic {
             ("unclean.leader.election.enable", "false".to_owned()),
         ];
         let topic = NewTopic {
-            name: TOPIC.to_owned(),
+            name: self.name().to_owned(),
             partitions: 1,
             replication_factor: replicas as i16,
             configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
@@ -97,7 +102,7 @@ impl SchemasTopic {
         let partition =
             ListOffsetsPartition { current_leader_epoch: epoch, timestamp, ..Default::default() };
         let topic = ListOffsetsTopic {
-            name: TOPIC.into(),
+            name: self.name().to_owned().into(),
             partitions: vec![partition],
             ..Default::default()
         };
@@ -110,12 +115,17 @@ impl SchemasTopic {
 
     /// Retention would delete schemas that records still name.
     fn check_policy(&self) -> Result<(), StoreError> {
-        let own =
-            self.0.image().configs(&ConfigResource::topic(TOPIC)).cloned().unwrap_or_default();
+        let own = self
+            .0
+            .image()
+            .configs(&ConfigResource::topic(self.name()))
+            .cloned()
+            .unwrap_or_default();
         match own.get("cleanup.policy").is_some_and(|policy| policy.trim() == "compact") {
             true => Ok(()),
             false => Err(StoreError::Unusable(format!(
-                "retention may delete its records; run `klog topics alter {TOPIC} -c cleanup.policy=compact`"
+                "retention may delete its records; run `klog topics alter {} -c cleanup.policy=compact`",
+                self.name()
             ))),
         }
     }
@@ -123,7 +133,7 @@ impl SchemasTopic {
 
 impl Store for SchemasTopic {
     async fn end(&self) -> Result<TopicEnd, StoreError> {
-        if self.0.image().topic(TOPIC).is_none() {
+        if self.0.image().topic(self.name()).is_none() {
             self.create().await?;
         }
         let (topic, leader) = self.leader()?;
@@ -155,7 +165,7 @@ impl Store for SchemasTopic {
             ..Default::default()
         };
         let topic = FetchTopic {
-            topic: TOPIC.into(),
+            topic: self.name().to_owned().into(),
             topic_id,
             partitions: vec![partition],
             ..Default::default()
@@ -185,7 +195,7 @@ impl Store for SchemasTopic {
         let records = Some(Records::Bytes(batch.bytes().clone()));
         let partition_data = vec![PartitionProduceData { records, ..Default::default() }];
         let topic_data = vec![TopicProduceData {
-            name: TOPIC.into(),
+            name: self.name().to_owned().into(),
             topic_id,
             partition_data,
             ..Default::default()

@@ -4,12 +4,15 @@ use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
 use super::{ApiError, Outcome, Request};
-use crate::imports::{context_of, qualified};
+use crate::imports::{self, context_of, qualified};
 use crate::state::Version;
-use crate::{Mode, State};
+use crate::{Definition, Mode, State};
 use klog_auth::Operation;
+use klog_schema::Schema;
 
 const MAX_SUBJECT_BYTES: usize = 1000;
+pub(super) const HIDDEN_DETAILS: &str =
+    "the details need the right Describe on all referenced subjects";
 
 /// The resource of an ACL for the registry. Kafka's ACLs know no subjects, so topics stand for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +41,8 @@ pub trait Rights: Send + Sync {
 pub(super) struct Call<'a> {
     pub state: &'a State,
     pub request: &'a Request,
+    /// From the path, as `:.name:`.
+    pub context: Option<String>,
     rights: &'a dyn Rights,
     parameters: Vec<(String, String)>,
 }
@@ -52,6 +57,7 @@ impl<'a> Call<'a> {
         state: &'a State,
         request: &'a Request,
         rights: &'a dyn Rights,
+        context: Option<String>,
     ) -> Result<Call<'a>, ApiError> {
         let parameter = |pair: &str| {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -59,7 +65,7 @@ impl<'a> Call<'a> {
         };
         let parameters =
             request.query.split('&').map(parameter).collect::<Result<_, ApiError>>()?;
-        Ok(Call { state, request, rights, parameters })
+        Ok(Call { state, request, context, rights, parameters })
     }
 
     pub fn parameters<'b>(&'b self, name: &'b str) -> impl Iterator<Item = &'b str> {
@@ -98,9 +104,25 @@ impl<'a> Call<'a> {
         Err(ApiError::Forbidden { right: format!("{operation:?}"), resource })
     }
 
-    /// The subject that a path names, if it is valid and the client has the right on it.
+    /// Puts a name without a context into that of the path.
+    pub fn qualified(&self, name: &str) -> String {
+        qualified(self.context.as_deref().filter(|it| *it != ":.:").unwrap_or_default(), name)
+    }
+
+    pub fn alias_of(&self, subject: &str) -> Option<String> {
+        let alias = self.state.own_config(Some(subject))?.alias.as_ref()?;
+        (!alias.is_empty() && self.shows_subject(subject))
+            .then(|| qualified(context_of(subject), alias))
+    }
+
+    /// The subject that a path means. An alias needs the right on both subjects.
     pub fn subject(&self, operation: Operation, name: &str) -> Result<String, ApiError> {
-        let subject = qualified("", name);
+        let named = self.permitted(operation, self.qualified(name))?;
+        self.alias_of(&named).map_or(Ok(named), |meant| self.permitted(operation, meant))
+    }
+
+    /// The subject, if it is valid and the client has the right on it.
+    pub fn permitted(&self, operation: Operation, subject: String) -> Result<String, ApiError> {
         let is_reserved =
             matches!(&subject[context_of(&subject).len()..], "" | "__GLOBAL" | "__EMPTY");
         if is_reserved || subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
@@ -111,7 +133,36 @@ impl<'a> Call<'a> {
     }
 
     pub fn shows(&self, version: &Version) -> bool {
-        self.rights.shows(Resource::of(Some(&version.subject)))
+        self.shows_subject(&version.subject)
+    }
+
+    fn shows_subject(&self, subject: &str) -> bool {
+        self.rights.shows(Resource::of(Some(subject)))
+    }
+
+    /// Whether the client may describe all that a schema refers to. Messages quote those schemas.
+    pub fn shows_imports(&self, subject: &str, definition: &Definition) -> bool {
+        let shows_all = std::cell::Cell::new(true);
+        let _ =
+            imports::collect(context_of(subject), &definition.references, |subject, version| {
+                shows_all.set(shows_all.get() && self.shows_subject(subject));
+                Some(&self.state.version(subject, version)?.definition)
+            });
+        shows_all.get()
+    }
+
+    pub fn parse(&self, subject: &str, definition: &Definition) -> Result<Schema, ApiError> {
+        self.state
+            .parse(subject, definition)
+            .map_err(|error| self.redacted(subject, definition, error.into()))
+    }
+
+    /// The error about a schema, unless it may quote a hidden one.
+    pub fn redacted(&self, subject: &str, definition: &Definition, error: ApiError) -> ApiError {
+        match self.shows_imports(subject, definition) {
+            true => error,
+            false => ApiError::InvalidDefinition(HIDDEN_DETAILS.to_owned()),
+        }
     }
 
     pub fn require_writable(&self, subject: Option<&str>) -> Result<Mode, ApiError> {
@@ -162,19 +213,25 @@ impl<'a> Call<'a> {
     pub fn text_of(&self, version: &Version) -> Result<String, ApiError> {
         let Version { subject, definition, .. } = version;
         let serialized = match self.parameter("format") {
-            Some("serialized") => self.state.parse(subject, definition)?.serialized(),
+            Some("serialized") => self.parse(subject, definition)?.serialized(),
             _ => None,
         };
         Ok(serialized.unwrap_or_else(|| definition.schema.clone()))
     }
 
-    /// The definition, without its place.
+    /// The definition; with its place only for clients that ignore unknown fields.
     pub fn definition_of(&self, version: &Version) -> Result<Value, ApiError> {
         let mut body = json!(version.definition);
         body["schema"] = self.text_of(version)?.into();
         if self.request.accepts_new_fields {
             body["guid"] = version.guid.to_string().into();
             body["schemaType"] = json!(version.definition.schema_type);
+            body["subject"] = (*version.subject).into();
+            body["version"] = version.version.into();
+            body["deleted"] = version.deleted.into();
+            if let Some(timestamp) = version.timestamp {
+                body["ts"] = timestamp.into();
+            }
         }
         Ok(body)
     }
@@ -184,9 +241,6 @@ impl<'a> Call<'a> {
         body["subject"] = (*version.subject).into();
         body["version"] = version.version.into();
         body["id"] = version.id.into();
-        if self.request.accepts_new_fields {
-            body["deleted"] = version.deleted.into();
-        }
         Ok(body)
     }
 }

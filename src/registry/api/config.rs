@@ -1,36 +1,44 @@
-//! Reads and sets the config and the mode, of the registry or of one subject.
+//! Reads and sets the config and the mode, of the registry, a context or a subject.
 
 use serde_json::{Map, Value, json};
 
 use super::call::Call;
 use super::{ApiError, Outcome};
-use crate::Mode;
 use crate::records::Change;
 use crate::settings::Config;
+use crate::{Level, Mode, context_of};
 use klog_auth::Operation::{AlterConfigs, Describe};
 
 impl Call<'_> {
     /// Every client may read the registry's own settings: they apply to its subjects.
     fn scope(&self, method: &str, subject: Option<&str>) -> Result<Option<String>, ApiError> {
-        match (method, subject) {
-            ("GET", None) => Ok(None),
-            ("GET", Some(subject)) => self.subject(Describe, subject).map(Some),
-            ("PUT" | "DELETE", None) => self.require(AlterConfigs, None).map(|()| None),
-            ("PUT" | "DELETE", Some(subject)) => self.subject(AlterConfigs, subject).map(Some),
-            _ => Err(ApiError::WrongMethod),
+        let operation = match method {
+            "GET" => Describe,
+            "PUT" | "DELETE" => AlterConfigs,
+            _ => return Err(ApiError::WrongMethod),
+        };
+        let mut name = self.qualified(subject.unwrap_or_default());
+        if name.strip_prefix(":.").is_some_and(|rest| !rest.is_empty() && !rest.contains(':')) {
+            name.push(':');
         }
+        if name != context_of(&name) {
+            return self.permitted(operation, name).map(Some);
+        }
+        let uses_it =
+            || name.is_empty() || self.state.all().any(|it| it.context() == name && self.shows(it));
+        if method != "GET" || !uses_it() {
+            self.require(operation, None)?;
+        }
+        Ok(Some(name).filter(|it| !it.is_empty()))
     }
 
-    /// The members of the body that are not null.
     fn members(&self) -> Result<Map<String, Value>, ApiError> {
-        let members = serde_json::from_slice(&self.request.body);
-        let mut members: Map<String, Value> =
-            members.map_err(|_| ApiError::BadRequest("the request is not a JSON object".into()))?;
-        members.retain(|_, value| !value.is_null());
-        Ok(members)
+        serde_json::from_slice(&self.request.body)
+            .map_err(|_| ApiError::BadRequest("the request is not a JSON object".into()))
     }
 
     pub fn config(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
+        let inherits = subject.is_none() || self.flag("defaultToGlobal");
         let subject = self.scope(method, subject)?;
         let scope = subject.as_deref();
         let (own, applied) = (self.state.own_config(scope), self.state.config(scope));
@@ -38,7 +46,7 @@ impl Call<'_> {
             self.require_writable(scope)?;
         }
         match (method, subject) {
-            ("GET", Some(subject)) if own.is_none() && !self.flag("defaultToGlobal") => {
+            ("GET", Some(subject)) if own.is_none() && !inherits => {
                 Err(ApiError::NoOwnConfig { subject })
             }
             ("GET", _) => Ok(json!(applied).into()),
@@ -47,20 +55,24 @@ impl Call<'_> {
                 Ok(Outcome::new(json!(applied), vec![Change::Config { subject, value: None }]))
             }
             (_, subject) => {
-                let members = self.members()?;
-                let value = Some(config_of(&members)?.or(own.unwrap_or_default()));
+                let mut members = self.members()?;
+                members.retain(|_, value| !value.is_null());
+                let own = own.cloned().unwrap_or_default();
+                let config = config_of(members.clone())?.or(&own);
+                let value = Some(Box::new(Config { unsupported: own.unsupported, ..config }));
                 Ok(Outcome::new(members.into(), vec![Change::Config { subject, value }]))
             }
         }
     }
 
     pub fn mode(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
+        let inherits = subject.is_none() || self.flag("defaultToGlobal");
         let subject = self.scope(method, subject)?;
         let scope = subject.as_deref();
         let (own, applied) = (self.state.own_mode(scope), self.state.mode(scope));
         let body = |mode: Mode| json!({ "mode": mode });
         match (method, subject) {
-            ("GET", Some(subject)) if own.is_none() && !self.flag("defaultToGlobal") => {
+            ("GET", Some(subject)) if own.is_none() && !inherits => {
                 Err(ApiError::NoOwnMode { subject })
             }
             ("GET", _) => Ok(body(applied).into()),
@@ -71,12 +83,22 @@ impl Call<'_> {
             }
             (_, subject) => {
                 let members = self.members()?;
+                if members.get("mode") == Some(&Value::Null) {
+                    return Ok(Outcome::new(
+                        json!({}),
+                        vec![Change::Mode { subject, value: None }],
+                    ));
+                }
                 let name = members.get("mode").and_then(Value::as_str).unwrap_or_default();
                 let mode = name.parse().map_err(ApiError::InvalidMode)?;
                 let mut live = self.state.all().filter(|it| !it.deleted);
                 let is_switch = mode == Mode::Import && applied != mode && !self.flag("force");
                 if is_switch
-                    && live.any(|it| subject.as_ref().is_none_or(|one| **one == *it.subject))
+                    && live.any(|it| {
+                        subject
+                            .as_ref()
+                            .is_none_or(|one| **one == *it.subject || one == it.context())
+                    })
                 {
                     return Err(ApiError::NotEmpty);
                 }
@@ -87,25 +109,27 @@ impl Call<'_> {
 }
 
 /// Refuses the settings that klog would store without obeying them.
-fn config_of(members: &Map<String, Value>) -> Result<Config, ApiError> {
-    let mut config = Config::default();
-    for (key, value) in members {
-        let invalid = |fault: &str| {
-            ApiError::InvalidConfig(format!("{} {fault}", key.chars().take(50).collect::<String>()))
-        };
-        match (key.as_str(), value) {
-            ("compatibility" | "compatibilityLevel", _) => {
-                let level = value.as_str().unwrap_or_default().parse();
-                config.compatibility_level = Some(level.map_err(|fault: String| invalid(&fault))?);
-            }
-            ("normalize", Value::Bool(normalize)) => config.normalize = Some(*normalize),
-            ("normalize", _) => return Err(invalid("must be true or false")),
-            (_, Value::Bool(false)) => {}
-            _ => return Err(invalid("is not supported; klog has compatibility and normalize")),
-        }
+fn config_of(mut members: Map<String, Value>) -> Result<Config, ApiError> {
+    let invalid = |fault: String| ApiError::InvalidConfig(fault.chars().take(300).collect());
+    if let Some(level) = members.remove("compatibility").or(members.remove("compatibilityLevel")) {
+        let level = level.as_str().unwrap_or_default().parse::<Level>();
+        let level = level.map_err(|fault| invalid(format!("compatibility {fault}")))?;
+        members.insert("compatibilityLevel".to_owned(), json!(level));
     }
-    match config == Config::default() {
-        true => Err(ApiError::InvalidConfig("it has neither compatibility nor normalize".into())),
-        false => Ok(config),
+    let config = serde_json::from_value(members.into()).map(Config::without_record_fields);
+    let config = config.map_err(|error| invalid(error.to_string()))?;
+    let annotations = [
+        &config.default_metadata,
+        &config.override_metadata,
+        &config.default_rule_set,
+        &config.override_rule_set,
+    ];
+    if !annotations.into_iter().flatten().all(Value::is_object) {
+        return Err(invalid("metadata and rule sets must be objects".to_owned()));
+    }
+    match config.unsupported.keys().next() {
+        Some(key) => Err(invalid(format!("{key} is not supported"))),
+        None if config == Config::default() => Err(invalid("it has no setting".to_owned())),
+        None => Ok(config),
     }
 }

@@ -7,7 +7,7 @@ use super::call::Call;
 use super::{ApiError, Outcome};
 use crate::records::Change;
 use crate::state::Version;
-use klog_auth::Operation::Delete;
+use klog_auth::Operation::{AlterConfigs, Delete};
 
 impl Call<'_> {
     pub fn delete_version(&self, subject: &str, at: &str) -> Result<Outcome, ApiError> {
@@ -23,10 +23,12 @@ impl Call<'_> {
             (true, true) => self.tombstones(&[found]),
         };
         self.require_unreferenced(&[found], is_permanent)?;
-        let is_last =
-            self.state.versions_of(&subject).all(|it| it.deleted || it.version == version);
-        if is_last && !is_permanent {
-            changes.extend(self.without_settings(&subject));
+        let is_last = self
+            .state
+            .versions_of(&subject)
+            .all(|it| (it.deleted && !is_permanent) || it.version == version);
+        if is_last {
+            changes.extend(self.without_settings(&subject, is_permanent));
         }
         Ok(Outcome::new(version.into(), changes))
     }
@@ -49,8 +51,19 @@ impl Call<'_> {
             (true, None) => self.tombstones(&versions),
         };
         self.require_unreferenced(&versions, is_permanent)?;
-        changes.extend(self.without_settings(&subject));
+        changes.extend(self.without_settings(&subject, is_permanent));
         Ok(Outcome::new(Value::from_iter(versions.iter().map(|it| it.version)), changes))
+    }
+
+    /// A context exists through its subjects, so only its settings are left to delete.
+    pub fn delete_context(&self) -> Result<Outcome, ApiError> {
+        self.require(AlterConfigs, None)?;
+        let context = self.qualified("");
+        if self.state.all().any(|it| it.context() == context) {
+            return Err(ApiError::ContextNotEmpty);
+        }
+        self.require_writable(Some(&context))?;
+        Ok(Outcome::new(serde_json::json!({}), self.without_settings(&context, true).collect()))
     }
 
     /// Records with the id of a soft-deleted referrer stay readable, so it keeps its references.
@@ -64,7 +77,11 @@ impl Call<'_> {
             let mut referrers = self.state.referrers_of(version);
             if let Some(by) = referrers.find(|it| (for_good || !it.deleted) && !goes_too(it)) {
                 let (subject, version) = (version.subject.to_string(), version.version);
-                return Err(ApiError::Referenced { subject, version, by: by.id });
+                return Err(ApiError::Referenced {
+                    subject,
+                    version,
+                    by: self.shows(by).then_some(by.id),
+                });
             }
         }
         Ok(())
@@ -80,10 +97,10 @@ impl Call<'_> {
         std::iter::once(highest).chain(versions.iter().map(tombstone)).collect()
     }
 
-    /// A subject loses its config and its mode with its last version.
-    fn without_settings(&self, name: &str) -> impl Iterator<Item = Change> + use<> {
+    /// A subject loses its mode with its last live version, and its config with the last of all.
+    fn without_settings(&self, name: &str, for_good: bool) -> impl Iterator<Item = Change> + use<> {
         let subject = || Some(name.to_owned());
-        let config = self.state.own_config(Some(name));
+        let config = self.state.own_config(Some(name)).filter(|_| for_good);
         let config = config.map(|_| Change::Config { subject: subject(), value: None });
         let mode = self.state.own_mode(Some(name));
         config.into_iter().chain(mode.map(|_| Change::Mode { subject: subject(), value: None }))

@@ -67,17 +67,19 @@ pub enum ApiError {
     Taken { what: &'static str, number: i32 },
     #[error("all ids or versions are used")]
     Exhausted,
-    #[error("version {version} of subject '{subject}' is a reference of the schema with id {by}")]
-    Referenced { subject: String, version: i32, by: i32 },
+    #[error("version {version} of subject '{subject}' is a reference of {}", by.map_or("another schema".to_owned(), |id| format!("the schema with id {id}")))]
+    Referenced { subject: String, version: i32, by: Option<i32> },
+    #[error("the context still has subjects")]
+    ContextNotEmpty,
     #[error(
         "a subject has 1 to 1000 bytes and no control characters, and is not __GLOBAL or __EMPTY"
     )]
     InvalidSubject,
-    #[error("the schema is too large for the topic _schemas; raise its max.message.bytes")]
+    #[error("the schema is too large for the registry's topic; raise its max.message.bytes")]
     RecordTooLarge,
-    #[error("cannot use the topic _schemas: {0}")]
+    #[error("cannot use the registry's topic: {0}")]
     Store(String),
-    #[error("the topic _schemas is unavailable: {0}")]
+    #[error("the registry's topic is unavailable: {0}")]
     Unavailable(String),
 }
 
@@ -115,7 +117,7 @@ impl ApiError {
             E::VersionNotSoftDeleted { .. } => 40407,
             E::NoOwnConfig { .. } => 40408,
             E::NoOwnMode { .. } => 40409,
-            E::Incompatible { .. } => 409,
+            E::Incompatible { .. } => 40901,
             E::InvalidSchema(InvalidSchema::TooLarge) | E::RecordTooLarge => 42209,
             E::InvalidSchema(_)
             | E::MissingReference { .. }
@@ -127,6 +129,7 @@ impl ApiError {
             E::WrongMode { .. } | E::NotEmpty | E::Taken { .. } | E::Exhausted => 42205,
             E::Referenced { .. } => 42206,
             E::InvalidSubject => 42208,
+            E::ContextNotEmpty => 42211,
             E::Store(_) => 50001,
             E::Unavailable(_) => 50002,
         }

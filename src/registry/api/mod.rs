@@ -2,6 +2,8 @@
 //! must be in the topic before the client gets that answer.
 
 mod call;
+mod candidate;
+mod compatibility;
 mod config;
 mod delete;
 mod error;
@@ -28,6 +30,8 @@ pub struct Request {
     pub path: String,
     pub query: String,
     pub body: Bytes,
+    /// The cluster of the node that has received the request.
+    pub cluster_id: String,
     /// Whether the client says that it ignores unknown fields. Old Java clients fail on them.
     pub accepts_new_fields: bool,
 }
@@ -35,9 +39,9 @@ pub struct Request {
 impl Request {
     /// Whether the request asks for the schema of an id. That answer never becomes wrong.
     pub fn is_by_id(&self) -> bool {
-        let id =
-            ["/schemas/ids/", "/schemas/guids/"].iter().find_map(|it| self.path.strip_prefix(it));
-        self.method == "GET" && id.is_some_and(|id| !id.contains('/'))
+        let segments = Vec::from_iter(self.path.split('/').filter(|it| !it.is_empty()));
+        self.method == "GET"
+            && matches!(split_context(&segments).1, ["schemas", "ids" | "guids", _])
     }
 }
 
@@ -67,6 +71,17 @@ impl From<Value> for Outcome {
     }
 }
 
+/// Splits `/contexts/NAME` off a path. Clients that know no contexts have it in their address.
+fn split_context<'a>(segments: &'a [&'a str]) -> (Option<String>, &'a [&'a str]) {
+    match segments {
+        ["contexts", name, rest @ ..] => {
+            let name = name.trim_matches(':');
+            (Some(format!(":.{}:", name.strip_prefix('.').unwrap_or(name))), rest)
+        }
+        all => (None, all),
+    }
+}
+
 /// The table of what is served.
 ///
 /// # Errors
@@ -75,14 +90,24 @@ pub fn answer(state: &State, request: &Request, rights: &dyn Rights) -> Result<O
     let segments = request.path.split('/').filter(|segment| !segment.is_empty());
     let segments: Vec<String> = segments.map(decoded).collect::<Result<_, _>>()?;
     let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
-    let call = Call::new(state, request, rights)?;
+    let (context, segments) = split_context(&segments);
+    let call = Call::new(state, request, rights, context)?;
     let method = if request.method == "HEAD" { "GET" } else { request.method.as_str() };
-    match (method, &segments[..]) {
+    match (method, segments) {
         ("GET" | "POST", []) => Ok(json!({}).into()),
+        ("DELETE", []) if call.context.is_some() => call.delete_context(),
+        ("GET", ["v1", "metadata", "id"]) => {
+            let clusters = json!({ "kafka-cluster": request.cluster_id, "schema-registry-cluster": "schema-registry" });
+            Ok(json!({ "id": "", "scope": { "path": [], "clusters": clusters } }).into())
+        }
+        ("GET", ["v1", "metadata", "version"]) => {
+            Ok(json!({ "version": env!("CARGO_PKG_VERSION"), "commitId": "klog" }).into())
+        }
         ("GET", ["contexts"]) => call.contexts(),
         ("GET", ["schemas"]) => call.schemas(),
         ("GET", ["schemas", "types"]) => Ok(json!(["JSON", "PROTOBUF", "AVRO"]).into()),
         ("GET", ["schemas", "guids", guid]) => call.by_guid(guid),
+        ("GET", ["schemas", "guids", guid, "ids"]) => call.ids_of_guid(guid),
         ("GET", ["schemas", "ids", id]) => call.by_id(id),
         ("GET", ["schemas", "ids", id, "schema"]) => call.text_by_id(id),
         ("GET", ["schemas", "ids", id, "subjects"]) => call.subjects_of_id(id),

@@ -6,9 +6,10 @@ use serde_json::{Value, json};
 
 use super::call::{Call, decoded};
 use super::{ApiError, Body, Outcome};
-use crate::imports::{context_of, qualified};
 use crate::state::Version;
+use crate::{annotations, context_of};
 use klog_auth::Operation::Describe;
+use klog_base::Order as _;
 
 type Answer = Result<Outcome, ApiError>;
 
@@ -16,10 +17,12 @@ impl<'a> Call<'a> {
     /// The visible versions under the parameter `subjectPrefix`; `:*:` stands for all contexts.
     fn listed(&self) -> impl Iterator<Item = &'a Version> {
         let prefix = self.parameter("subjectPrefix").unwrap_or_default();
-        let (in_any, own) = (prefix.strip_prefix(":*:"), qualified("", prefix));
+        let (in_any, own) = (prefix.strip_prefix(":*:"), self.qualified(prefix));
+        let names_context = self.context.is_some() || prefix.starts_with(":.:");
         self.state.all().filter(move |it| {
             let name = &it.subject[context_of(&it.subject).len()..];
             in_any.map_or(it.subject.starts_with(&own), |rest| name.starts_with(rest))
+                && (!names_context || it.context() == context_of(&own))
                 && self.shows(it)
         })
     }
@@ -34,7 +37,10 @@ impl<'a> Call<'a> {
 
     pub fn contexts(&self) -> Answer {
         let named = self.listed().map(|it| context_of(&it.subject).trim_matches(':'));
-        Ok(self.page(BTreeSet::from_iter(named.filter(|it| !it.is_empty()).chain(["."]))))
+        let prefix =
+            self.parameter("contextPrefix").unwrap_or_default().trim_start_matches([':', '.']);
+        let all = named.filter(|it| !it.is_empty()).chain(["."]);
+        Ok(self.page(BTreeSet::from_iter(all.filter(|it| it[1..].starts_with(prefix)))))
     }
 
     pub fn subjects(&self) -> Answer {
@@ -48,36 +54,74 @@ impl<'a> Call<'a> {
         let all: Vec<_> = self.listed().filter(|it| self.lists(it.deleted)).collect();
         let latest_only = self.flag("latestOnly");
         let groups = all.chunk_by(|a, b| latest_only && a.subject == b.subject);
-        let shown = self.paged(groups.filter_map(<[_]>::last)).map(|it| self.describe(it));
+        let has_rule = |it: &&&Version| {
+            let mut rules = it.definition.rule_set.iter().flat_map(annotations::rules);
+            self.parameter("ruleType")
+                .is_none_or(|kind| kind.is_empty() || rules.any(|rule| rule["type"] == kind))
+        };
+        let shown =
+            self.paged(groups.filter_map(<[_]>::last).filter(has_rule)).map(|it| self.describe(it));
         Ok(shown.collect::<Result<Value, _>>()?.into())
     }
 
-    /// The visible versions with an id; never empty. The parameter `subject` selects the context.
+    /// The visible versions with an id, the meant one first; never empty. Contexts may use the same
+    /// id. Unless the request names one, the context with the parameter `subject` wins, then the
+    /// default context, then the only one.
     fn with_id(&self, id: &str) -> Result<Vec<&'a Version>, ApiError> {
         let id = id.parse().map_err(|_| ApiError::NoSuchSchema)?;
-        let wanted = context_of(self.parameter("subject").unwrap_or_default());
-        let mut contexts = self.state.with_id(id).map(|it| context_of(&it.subject));
-        let has_wanted = self.state.with_id(id).any(|it| context_of(&it.subject) == wanted);
-        let context = if has_wanted || !wanted.is_empty() { Some(wanted) } else { contexts.next() };
-        self.visible(self.state.with_id(id).filter(|it| Some(context_of(&it.subject)) == context))
+        let hint = self.parameter("subject").unwrap_or_default();
+        let subject = self.qualified(hint);
+        let subject = self.alias_of(&subject).unwrap_or(subject);
+        let (named, name) = subject.split_at(context_of(&subject).len());
+        let has_name = |it: &Version| it.subject[it.context().len()..] == *name && self.shows(it);
+        let all = || self.state.with_id(id);
+        let mut contexts =
+            BTreeSet::from_iter(all().filter(|it| has_name(it)).map(Version::context));
+        if contexts.is_empty() {
+            contexts.extend(all().map(Version::context));
+        }
+        let is_named = self.context.is_some() || hint.starts_with(":.:") || !named.is_empty();
+        let context =
+            contexts.first().filter(|_| !is_named && contexts.len() == 1).unwrap_or(&named);
+        let mut found = self.visible(all().filter(|it| it.context() == *context))?;
+        found.order_by_key(|it| (!has_name(it), it.sequence));
+        let meant = &found[0].definition;
+        let live = found.iter().position(|it| {
+            !it.deleted && it.definition == *meant && has_name(it) == has_name(found[0])
+        });
+        found.swap(0, live.unwrap_or(0));
+        Ok(found)
     }
 
+    /// A hidden schema looks like a missing one: a GUID would confirm a guessed text.
     fn visible(
         &self,
         all: impl Iterator<Item = &'a Version>,
     ) -> Result<Vec<&'a Version>, ApiError> {
         let (shown, hidden): (Vec<_>, Vec<_>) = all.partition(|it| self.shows(it));
         if shown.is_empty() {
-            let first = hidden.first().ok_or(ApiError::NoSuchSchema)?;
-            // The audit log gets the name of the subject; the client does not.
-            return self.require(Describe, Some(&first.subject)).map(|()| vec![*first]).map_err(
-                |_| {
-                    let resource = "the topic of a subject with this schema".to_owned();
-                    ApiError::Forbidden { right: format!("{Describe:?}"), resource }
-                },
-            );
+            // The audit log gets the refusal.
+            let first =
+                hidden.first().filter(|it| self.require(Describe, Some(&it.subject)).is_ok());
+            return first.map(|it| vec![*it]).ok_or(ApiError::NoSuchSchema);
         }
         Ok(shown)
+    }
+
+    /// The visible versions with a GUID, those in the context of the path first.
+    fn with_guid(&self, guid: &str) -> Result<Vec<&'a Version>, ApiError> {
+        let guid = guid.parse().map_err(|_| ApiError::NoSuchSchema)?;
+        let (mut found, context) = (self.visible(self.state.with_guid(guid))?, self.qualified(""));
+        found.order_by_key(|it| (it.context() != context, it.sequence));
+        Ok(found)
+    }
+
+    pub fn ids_of_guid(&self, guid: &str) -> Answer {
+        let ids = BTreeSet::from_iter(self.with_guid(guid)?.iter().map(|it| (it.context(), it.id)));
+        Ok(self.page(ids.into_iter().map(|(context, id)| {
+            let context = if context.is_empty() { "." } else { context.trim_matches(':') };
+            json!({ "context": context, "id": id })
+        })))
     }
 
     pub fn by_id(&self, id: &str) -> Answer {
@@ -89,8 +133,7 @@ impl<'a> Call<'a> {
     }
 
     pub fn by_guid(&self, guid: &str) -> Answer {
-        let guid = guid.parse().map_err(|_| ApiError::NoSuchSchema)?;
-        Ok(self.definition_of(self.visible(self.state.with_guid(guid))?[0])?.into())
+        Ok(self.definition_of(self.with_guid(guid)?[0])?.into())
     }
 
     pub fn text_by_id(&self, id: &str) -> Answer {
@@ -109,7 +152,11 @@ impl<'a> Call<'a> {
 
     pub fn versions(&self, subject: &str) -> Answer {
         let all = self.existing(&self.subject(Describe, subject)?, self.lists(true))?;
-        Ok(self.page(all.iter().filter(|it| self.lists(it.deleted)).map(|it| it.version)))
+        let signed = self.flag("deletedAsNegative");
+        let number = |it: &&Version| {
+            if signed && it.deleted { it.version.saturating_neg() } else { it.version }
+        };
+        Ok(self.page(all.iter().filter(|it| self.lists(it.deleted)).map(number)))
     }
 
     fn named(&self, subject: &str, at: &str) -> Result<&'a Version, ApiError> {
@@ -127,7 +174,7 @@ impl<'a> Call<'a> {
 
     pub fn referrers(&self, subject: &str, at: &str) -> Answer {
         let version = self.find(&self.subject(Describe, subject)?, at, true)?;
-        let referrers = self.state.referrers_of(version).filter(|it| !it.deleted);
+        let referrers = self.state.referrers_of(version).filter(|it| !it.deleted && self.shows(it));
         Ok(self.page(BTreeSet::from_iter(referrers.map(|it| it.id))))
     }
 

@@ -1,111 +1,25 @@
-//! The requests that bring a schema: registration, lookup, and the check of compatibility.
+//! Registers a schema: chooses its id and its version.
 
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::call::Call;
+use super::candidate::Candidate;
 use super::{ApiError, Outcome};
-use crate::imports::{context_of, qualified};
+use crate::annotations::{VERSION, property};
 use crate::records::{Change, VersionValue};
 use crate::state::Version;
-use crate::{Definition, Level, Mode};
+use crate::words::Words;
+use crate::{Definition, Mode, context_of, qualified};
 use klog_auth::Operation::{AlterConfigs, Describe, Write};
-use klog_schema::limits::{MAX_IMPORTS, MAX_REASONS, MAX_SCHEMA_BYTES};
-use klog_schema::{InvalidSchema, Schema};
+use klog_schema::InvalidSchema;
+use klog_schema::limits::MAX_SCHEMA_BYTES;
 
-#[derive(Deserialize)]
-struct Submitted {
-    #[serde(default)]
-    id: Option<i32>,
-    #[serde(default)]
-    version: Option<i32>,
-    #[serde(flatten)]
-    definition: Definition,
-}
-
-/// A valid schema from a request.
-struct Candidate {
-    /// With the canonical text, and without references to `latest`.
-    definition: Definition,
-    parsed: Schema,
-    normalize: bool,
-    id: Option<i32>,
-    version: Option<i32>,
-}
-
-/// Clients send `{}` or members that are null for annotations that they do not have.
-fn is_blank(value: &Value) -> bool {
-    match value {
-        Value::Object(members) => members.values().all(is_blank),
-        Value::Array(items) => items.is_empty(),
-        other => other.is_null(),
-    }
-}
-
-impl<'a> Call<'a> {
-    fn candidate(&self, subject: &str) -> Result<Candidate, ApiError> {
-        let body = self.request.body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&self.request.body);
-        let Submitted { id, version, mut definition } =
-            serde_json::from_slice(body).map_err(|error| match error.is_data() {
-                true => ApiError::InvalidDefinition(error.to_string().chars().take(300).collect()),
-                false => ApiError::BadRequest(format!("the request is not JSON: {error}")),
-            })?;
-        if definition.references.len() > MAX_IMPORTS {
-            return Err(InvalidSchema::TooManyImports.into());
-        }
-        for reference in &mut definition.references {
-            let referred =
-                self.subject(Describe, &qualified(context_of(subject), &reference.subject))?;
-            let found = self.find(&referred, &reference.version.to_string(), reference.version > 0);
-            let missing =
-                |_| ApiError::MissingReference { subject: referred, version: reference.version };
-            reference.version = found.map_err(missing)?.version;
-        }
-        let normalize =
-            self.flag("normalize") || self.state.config(Some(subject)).normalize == Some(true);
-        let parsed = self.state.parse(subject, &definition)?;
-        if normalize {
-            parsed.check_defaults()?;
-        }
-        definition.schema = parsed.canonical(normalize);
-        definition.metadata.take_if(|it| is_blank(it));
-        definition.rule_set.take_if(|it| is_blank(it));
-        let [id, version] = [id, version].map(|number| number.filter(|it| *it > 0));
-        Ok(Candidate { definition, parsed, normalize, id, version })
-    }
-
-    /// The latest version of the subject with the same schema. A candidate without annotations
-    /// matches any: a serializer knows only the text.
-    fn equal(&self, subject: &str, candidate: &Candidate, deleted: bool) -> Option<&'a Version> {
-        let Candidate { definition: wanted, parsed, normalize, .. } = candidate;
-        let fingerprint = wanted.fingerprint(parsed, *normalize);
-        let versions = || {
-            self.state.versions_of(subject).rev().filter(|it| {
-                let Definition { metadata, rule_set, schema_type, .. } = &it.definition;
-                (deleted || !it.deleted)
-                    && *schema_type == wanted.schema_type
-                    && (wanted.metadata.is_none() || wanted.metadata == *metadata)
-                    && (wanted.rule_set.is_none() || wanted.rule_set == *rule_set)
-                    && candidate.id.is_none_or(|id| id == it.id)
-                    && candidate.version.is_none_or(|version| version == it.version)
-            })
-        };
-        versions().find(|it| {
-            it.definition == *wanted || self.state.fingerprint(it, *normalize) == Some(fingerprint)
-        })
-    }
-
-    pub fn look_up(&self, subject: &str) -> Result<Outcome, ApiError> {
-        let (subject, deleted) = (self.subject(Describe, subject)?, self.flag("deleted"));
-        self.existing(&subject, deleted)?;
-        let candidate = Candidate { id: None, version: None, ..self.candidate(&subject)? };
-        let found = self.equal(&subject, &candidate, deleted).ok_or(ApiError::NoSuchSchema)?;
-        Ok(self.describe(found)?.into())
-    }
-
+impl Call<'_> {
     pub fn register(&self, subject: &str) -> Result<Outcome, ApiError> {
         let subject = self.subject(Write, subject)?;
-        let candidate = self.candidate(&subject)?;
+        // The answer and the reasons show earlier versions, and an ACL can deny only Describe.
+        self.require(Describe, Some(&subject))?;
+        let mut candidate = self.candidate(&subject)?;
         if let Some(known) = self.equal(&subject, &candidate, false) {
             return Ok(self.registered(known)?.into());
         }
@@ -119,6 +33,7 @@ impl<'a> Call<'a> {
                 return Err(ApiError::WrongMode { mode, action: "a registration with an id" });
             }
             (_, None) => {
+                self.check_new(&subject, &candidate)?;
                 let (level, reasons) = self.reasons(&subject, &candidate, None);
                 if !reasons.is_empty() {
                     return Err(ApiError::Incompatible { subject, level, reasons });
@@ -126,16 +41,22 @@ impl<'a> Call<'a> {
             }
         }
         self.check_storable(&subject, &candidate.definition)?;
-        let (id, version) =
-            (self.id_for(&subject, &candidate)?, self.version_for(&subject, &candidate)?);
-        let (guid, definition) = (candidate.definition.guid().to_string(), candidate.definition);
-        let value =
-            Some(Box::new(VersionValue { id, guid: Some(guid), definition, deleted: false }));
+        let version = self.version_for(&subject, &candidate)?;
+        let metadata = candidate.definition.metadata.as_mut().filter(|_| candidate.id.is_none());
+        if let Some(stated) = metadata.and_then(|it| it.get_mut("properties")?.get_mut(VERSION)) {
+            *stated = version.to_string().into();
+        }
+        let value = Some(Box::new(self.value_for(&subject, candidate)?));
         let change = Change::Version { subject: subject.clone(), version, value };
         let mut after = self.state.clone();
         after.replay(change.clone());
         let stored = after.version(&subject, version).expect("the change adds this version");
-        Ok(Outcome::new(self.registered(stored)?, vec![change]))
+        // The id of a replaced version stays used.
+        let highest = self
+            .state
+            .version(&subject, version)
+            .map(|_| Change::HighestId(self.state.highest_id()));
+        Ok(Outcome::new(self.registered(stored)?, highest.into_iter().chain([change]).collect()))
     }
 
     fn registered(&self, version: &Version) -> Result<Value, ApiError> {
@@ -145,12 +66,10 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// The stored text is not the submitted one, and must be readable too.
     fn check_storable(&self, subject: &str, definition: &Definition) -> Result<(), ApiError> {
         if definition.schema.len() > MAX_SCHEMA_BYTES {
             return Err(InvalidSchema::TooLarge.into());
         }
-        self.state.parse(subject, definition)?;
         // An import also brings the versions that soft-deleted ones refer to.
         let is_import = self.state.mode(Some(subject)) == Mode::Import;
         for reference in &definition.references {
@@ -163,22 +82,42 @@ impl<'a> Call<'a> {
         Ok(())
     }
 
-    /// One schema has one id in all subjects.
-    fn id_for(&self, subject: &str, candidate: &Candidate) -> Result<i32, ApiError> {
-        let Candidate { definition, parsed, normalize, .. } = candidate;
-        let is_near = |it: &&Version| context_of(&it.subject) == context_of(subject);
-        let Some(id) = candidate.id else {
-            let mut same = self.state.with_guid(definition.guid()).filter(is_near);
-            let known = same.find(|it| it.definition == *definition).map(|it| it.id);
-            return known.or(self.state.highest_id().checked_add(1)).ok_or(ApiError::Exhausted);
+    /// One schema has one id, text and GUID in all subjects of a context. Hidden subjects do not
+    /// count: their id would confirm a guessed schema, and their text may have comments.
+    fn value_for(&self, subject: &str, candidate: Candidate) -> Result<VersionValue, ApiError> {
+        let Candidate { definition, parsed, normalize, id, .. } = candidate;
+        let (guid, context) = (definition.guid(), context_of(subject));
+        let fingerprint = Some(definition.fingerprint(&parsed, normalize));
+        let is_same = |it: &Version| {
+            it.definition == definition
+                || (it.definition.has_annotations_of(&definition)
+                    && self.state.fingerprint(it, normalize) == fingerprint)
         };
-        let fingerprint = Some(definition.fingerprint(parsed, *normalize));
-        match self.state.with_id(id).find(is_near) {
-            Some(owner) if self.state.fingerprint(owner, *normalize) != fingerprint => {
-                Err(ApiError::Taken { what: "id", number: id })
-            }
-            _ => Ok(id),
+        let owner = |id| {
+            self.state.with_id(id).filter(|it| it.context() == context).min_by_key(|it| it.sequence)
+        };
+        if let Some(id) = id {
+            return match owner(id).is_none_or(is_same) {
+                true => Ok(VersionValue::new(id, guid, definition)),
+                false => Err(ApiError::Taken { what: "id", number: id }),
+            };
         }
+        let name = Words::of(&parsed.record_name(&[0]).unwrap_or_default());
+        let known = self.state.with_guid(guid).chain(self.state.all()).find(|it| {
+            it.definition.schema_type == definition.schema_type
+                && it.words().may_contain(&name)
+                && it.context() == context
+                && self.shows(it)
+                && is_same(it)
+                && property(&it.definition.metadata, VERSION)
+                    == property(&definition.metadata, VERSION)
+                && owner(it.id).is_some_and(is_same)
+        });
+        if let Some(known) = known {
+            return Ok(VersionValue::new(known.id, known.guid, known.definition.clone()));
+        }
+        let id = self.state.highest_id().checked_add(1).ok_or(ApiError::Exhausted)?;
+        Ok(VersionValue::new(id, guid, definition))
     }
 
     fn version_for(&self, subject: &str, candidate: &Candidate) -> Result<i32, ApiError> {
@@ -187,73 +126,13 @@ impl<'a> Call<'a> {
         let given = candidate.version.unwrap_or(next);
         match (candidate.id, self.state.version(subject, given)) {
             (None, _) if given != next => Err(ApiError::NotNextVersion { given, next }),
-            (Some(id), Some(owner)) if owner.id != id => {
+            (Some(id), Some(owner))
+                if owner.id != id
+                    && (!owner.deleted || self.state.referrers_of(owner).next().is_some()) =>
+            {
                 Err(ApiError::Taken { what: "version", number: given })
             }
             _ => Ok(given),
         }
-    }
-
-    /// Compares with one version, or else with those that the subject's level names.
-    fn reasons(
-        &self,
-        subject: &str,
-        new: &Candidate,
-        only: Option<&Version>,
-    ) -> (Level, Vec<String>) {
-        let level = self.state.config(Some(subject)).compatibility_level.unwrap_or_default();
-        let live = self.state.versions_of(subject).rev().filter(|it| !it.deleted);
-        let earlier = match only {
-            _ if level == Level::None => Vec::new(),
-            Some(only) => vec![only],
-            None => live.take(if level.is_transitive() { usize::MAX } else { 1 }).collect(),
-        };
-        let mut reasons = Vec::new();
-        for Version { version, definition, .. } in earlier {
-            let old = match self.state.parse(subject, definition) {
-                Ok(old) => old,
-                Err(error) => {
-                    reasons
-                        .push(format!("cannot parse version {version}: {}", ApiError::from(error)));
-                    break;
-                }
-            };
-            if level.is_backward() {
-                let found = new.parsed.incompatibilities(&old).into_iter();
-                reasons.extend(
-                    found.map(|it| format!("the new schema cannot read version {version}: {it}")),
-                );
-            }
-            if level.is_forward() {
-                let found = old.incompatibilities(&new.parsed).into_iter();
-                reasons.extend(
-                    found.map(|it| format!("version {version} cannot read the new schema: {it}")),
-                );
-            }
-            if !reasons.is_empty() {
-                break;
-            }
-        }
-        reasons.truncate(MAX_REASONS);
-        (level, reasons)
-    }
-
-    pub fn check(&self, subject: &str, at: Option<&str>) -> Result<Outcome, ApiError> {
-        let subject = self.subject(Describe, subject)?;
-        let only = match at.map(|at| (self.find(&subject, at, false), at.parse::<i32>())) {
-            None => None,
-            Some((Err(ApiError::NoSuchSubject { .. }), Ok(version @ 1..))) => {
-                return Err(ApiError::NoSuchVersion { version });
-            }
-            // Any schema may be the first of its subject.
-            Some((Err(ApiError::NoSuchSubject { .. }), _)) => None,
-            Some((found, _)) => Some(found?),
-        };
-        let (_, reasons) = self.reasons(&subject, &self.candidate(&subject)?, only);
-        let mut body = json!({ "is_compatible": reasons.is_empty() });
-        if self.flag("verbose") {
-            body["messages"] = reasons.into();
-        }
-        Ok(body.into())
     }
 }

@@ -107,13 +107,13 @@ fn mistakes_get_confluents_codes() {
         ("POST /subjects/a", json!({ "schema": LONG }), 40403),
         ("GET /config/a", Value::Null, 40408),
         ("GET /mode/a", Value::Null, 40409),
-        ("POST /subjects/a/versions", json!({ "schema": TEXT }), 409),
-        ("POST /subjects/a/versions", json!({ "schema": "{}", "schemaType": "JSON" }), 409),
+        ("POST /subjects/a/versions", json!({ "schema": TEXT }), 40901),
+        ("POST /subjects/a/versions", json!({ "schema": "{}", "schemaType": "JSON" }), 40901),
         ("POST /subjects/a/versions", json!({ "schema": "nope" }), 42201),
         ("POST /subjects/a/versions", json!({}), 42201),
         ("GET /subjects/a/versions/0", Value::Null, 42202),
         ("PUT /config", json!({ "compatibility": "SIDEWAYS" }), 42203),
-        ("PUT /config/a", json!({ "alias": "b" }), 42203),
+        ("PUT /config/a", json!({ "compatibilityPolicy": "LENIENT" }), 42203),
         ("PUT /mode", json!({ "mode": "CLOSED" }), 42204),
         ("PUT /mode", json!({ "mode": "IMPORT" }), 42205),
         ("POST /subjects/a/versions", json!({ "schema": LONG, "id": 9 }), 42205),
@@ -235,10 +235,9 @@ fn client_sees_only_the_subjects_of_its_topics() {
     assert_eq!(it.register("orders-key", INT), ok(2));
     assert_eq!(it.ask("GET /subjects"), ok(["orders-key"]));
     assert_eq!(it.ask("GET /schemas").expect("a list").as_array().map(Vec::len), Some(1));
+    assert_eq!(it.ask("GET /schemas/ids/1"), Err(40403));
     let reference = json!({ "name": "F", "subject": "secret-value", "version": 1 });
     for (line, body) in [
-        ("GET /schemas/ids/1", Value::Null),
-        ("GET /schemas/ids/1/versions", Value::Null),
         ("GET /subjects/secret-value/versions/1", Value::Null),
         ("GET /subjects/unknown/versions", Value::Null),
         ("POST /subjects/secret-value/versions", json!({ "schema": INT })),

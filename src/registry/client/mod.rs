@@ -1,7 +1,9 @@
 //! A client for any registry with Confluent's REST API.
 
 mod http;
+mod ids;
 mod settings;
+mod takeover;
 
 use std::collections::HashMap;
 use std::fmt;
@@ -14,6 +16,7 @@ use serde_json::{Value, json};
 
 pub use self::http::RegistryError;
 pub use self::settings::{Settings, SettingsError, is_property, is_supported, tls_property};
+pub use self::takeover::{Obstacle, Takeover};
 
 use self::http::Transport;
 use super::imports::{self, Unresolved, context_of};
@@ -178,6 +181,34 @@ impl RegistryClient {
     /// The reasons against registering a schema; empty if it is compatible. Without `at`, the
     /// subject's level says which versions count.
     pub async fn check(
+        &self,
+        subject: &str,
+        at: Option<VersionChoice>,
+        definition: &Definition,
+        normalize: bool,
+    ) -> Result<Vec<String>> {
+        match self.check_at(subject, at, definition, normalize).await {
+            // Karapace needs a version in the path.
+            Err(RegistryError::Refused { code: 404 | 405, .. }) if at.is_none() => {}
+            other => return other,
+        }
+        let level = match self.level(Some(subject)).await? {
+            None => self.level(None).await?,
+            own => own,
+        };
+        let count =
+            if level.is_some_and(|it| it.ends_with("_TRANSITIVE")) { usize::MAX } else { 1 };
+        let versions = optional(self.versions(subject, false).await)?.unwrap_or_default();
+        for version in versions.into_iter().rev().take(count).map(VersionChoice::Number) {
+            let reasons = self.check_at(subject, Some(version), definition, normalize).await?;
+            if !reasons.is_empty() {
+                return Ok(reasons);
+            }
+        }
+        Ok(Vec::new())
+    }
+
+    async fn check_at(
         &self,
         subject: &str,
         at: Option<VersionChoice>,

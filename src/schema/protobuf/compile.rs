@@ -64,6 +64,17 @@ pub fn file(
     file.ok_or_else(|| invalid("the schema is empty"))
 }
 
+/// The paths that a Protobuf file imports, without the built-in ones.
+///
+/// # Errors
+/// The text is not a Protobuf file.
+pub fn imported_paths(text: &str) -> Result<Vec<String>, InvalidSchema> {
+    crate::limits::check_sizes(text, &[])?;
+    let mut paths = read(OWN_NAME, text)?.file_descriptor_proto().dependency.clone();
+    paths.retain(|path| built_in_file(path).is_err());
+    Ok(paths)
+}
+
 /// The `FileDescriptorProto` with its custom options, but without the positions in the text.
 pub fn without_positions(file: &FileDescriptor) -> Vec<u8> {
     let whole = file.encode_to_vec();

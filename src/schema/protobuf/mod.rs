@@ -10,6 +10,8 @@ mod print;
 #[cfg(test)]
 mod tests;
 
+pub use self::compile::imported_paths;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message as _;

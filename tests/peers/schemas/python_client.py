@@ -176,7 +176,7 @@ def manage(client):
     assert [it.version for it in client.get_schema_versions(ids[1])] == [2]
     assert client.get_referenced_by("customer", 1) and "PROTOBUF" in client.get_schema_types()
     assert not client.test_compatibility(subject, other) and not client.test_compatibility_all_versions(subject, other)
-    assert refusal(client.register_schema, subject, other) == (409, 409)
+    assert refusal(client.register_schema, subject, other) == (409, 40901)
     client.set_compatibility(subject, "NONE")
     assert (client.get_compatibility(subject), client.get_compatibility()) == ("NONE", "BACKWARD")
     assert client.test_compatibility(subject, other)

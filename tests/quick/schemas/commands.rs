@@ -117,3 +117,36 @@ fn client_retries_changes_addresses_and_reads_all_pages() {
     klog.arg(format!("schema.registry.url=http://{down},http://{unsteady}/sr/"));
     assert_eq!(run(&mut klog, b"", PATIENCE).text(), "a\t1\t1\tAvro\t-\nb\t1\t1\tAvro\t-\n");
 }
+
+#[test]
+fn tree_of_protobuf_files_is_registered_in_a_context() {
+    let node = node();
+    node.shell("mkdir -p proto/geo");
+    let write = |name, text| node.write(name, format!("syntax = \"proto3\"; {text}"));
+    write("proto/geo/place.proto", "message Place { bytes photo = 1; }");
+    node.shell("klog schemas register geo/place.proto proto/geo/place.proto");
+    write("proto/geo/place.proto", "message Place { string town = 1; }");
+    write("proto/leg.proto", r#"import "geo/place.proto"; import "google/protobuf/any.proto";"#);
+    write(
+        "trip.proto",
+        r#"import "leg.proto"; import "geo/place.proto"; message T { Place to = 1; }"#,
+    );
+    let command = |verb| format!("klog schemas {verb} :.north:trips-value trip.proto -I proto");
+    node.refused(&command("check"), 1, &["register it first"]);
+    for (verb, says) in [
+        ("register --dry-run", "would register"),
+        ("register", "registered"),
+        ("register", "already"),
+    ] {
+        assert_eq!(node.shell(&command(verb)).matches(says).count(), 3);
+    }
+    node.shell(&command("check"));
+    node.shell(
+        r#"echo '{"to":{"town":"Oslo"}}' | klog produce trips --schema :.north:trips-value"#,
+    );
+    assert_eq!(node.shell("klog consume trips -e --decode"), "{\"to\":{\"town\":\"Oslo\"}}\n");
+    write("proto/leg.proto", r#"import "leg.proto";"#);
+    node.refused(&command("register"), 1, &["imports itself"]);
+    node.shell("ln -sf ../trip.proto proto/leg.proto");
+    node.refused(&command("register"), 1, &["leads out of the folders"]);
+}

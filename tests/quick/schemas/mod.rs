@@ -1,11 +1,14 @@
 //! Schemas: records in the commands, the registry, and the manual's tables of compatibility.
 
+mod api;
 mod commands;
 mod compatibility_tables;
 mod formats;
 mod records;
 mod registry;
+mod rights;
 mod security;
+mod takeover;
 
 use harness::registry::RegistryNode;
 

@@ -55,7 +55,7 @@ fn passwords_and_tokens_log_in_and_acls_apply() {
     node.refused(&klog(alice, "register other-value order.avsc"), 1, &["on topic other", "40301"]);
     node.refused(&klog(alice, "delete orders-value --yes"), 1, &["Delete on topic orders"]);
     assert_eq!(node.shell(&klog(eve, "list")), "");
-    node.refused(&klog(eve, "get --id 1"), 1, &["40301"]);
+    node.refused(&klog(eve, "get --id 1"), 1, &["40403"]);
     let token = format!("bearer.auth.token={}", issuer().token("alice", ""));
     assert!(node.shell(&klog(&token, "list")).contains("orders-value"));
     node.shell("echo second > password; klog users create alice --replace --password-file password --command-config admin");

@@ -17,7 +17,7 @@ use crate::schemas::explain;
   klog schemas config
   klog schemas config orders-value --compatibility FULL_TRANSITIVE")]
 pub struct Args {
-    /// The subject [default: the whole registry]
+    /// The subject, or a context as :.NAME: [default: the whole registry]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     subject: Option<String>,
     /// Set the level: NONE, BACKWARD, FORWARD or FULL
@@ -45,7 +45,7 @@ pub struct Args {
 struct Setting {
     setting: &'static str,
     value: Option<String>,
-    /// `subject` or `registry`.
+    /// `subject`, `context` or `registry`.
     source: &'static str,
 }
 
@@ -106,12 +106,20 @@ async fn settings(
     registry: &RegistryClient,
     subject: Option<&str>,
 ) -> Result<[Setting; 2], RegistryError> {
-    let setting = |setting, own: Option<String>, global| match own.filter(|_| subject.is_some()) {
-        Some(own) => Setting { setting, value: Some(own), source: "subject" },
-        None => Setting { setting, value: global, source: "registry" },
-    };
-    Ok([
-        setting("compatibility", registry.level(subject).await?, registry.level(None).await?),
-        setting("mode", registry.mode(subject).await?, registry.mode(None).await?),
-    ])
+    let context = subject.map(klog_registry::context_of).filter(|it| !it.is_empty());
+    let named = [("context", context), ("subject", subject.filter(|_| subject != context))];
+    let mut found = ["compatibility", "mode"].map(|setting| Setting {
+        setting,
+        value: None,
+        source: "registry",
+    });
+    for (source, scope) in
+        [("registry", None)].into_iter().chain(named.into_iter().filter(|it| it.1.is_some()))
+    {
+        let values = [registry.level(scope).await?, registry.mode(scope).await?];
+        for (setting, value) in found.iter_mut().zip(values).filter(|it| it.1.is_some()) {
+            (setting.value, setting.source) = (value, source);
+        }
+    }
+    Ok(found)
 }

@@ -4,6 +4,7 @@ mod config;
 mod delete;
 mod read;
 mod submit;
+mod takeover;
 
 use clap::Subcommand;
 use klog_registry::client::RegistryClient;
@@ -37,6 +38,7 @@ enum Command {
     Check(submit::CheckArgs),
     Delete(delete::Args),
     Config(config::Args),
+    CheckTakeover(takeover::Args),
 }
 
 /// Options of every subcommand.
@@ -67,5 +69,6 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Check(args) => submit::check(args).await,
         Command::Delete(args) => delete::run(args).await,
         Command::Config(args) => config::run(args).await,
+        Command::CheckTakeover(args) => takeover::run(args).await,
     }
 }

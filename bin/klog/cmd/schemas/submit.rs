@@ -1,17 +1,19 @@
 //! `klog schemas register` and `klog schemas check`
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser as _};
 use klog_registry::client::RegistryClient;
-use klog_schema::Format;
+use klog_registry::{Definition, Reference, context_of};
+use klog_schema::{Format, imported_paths};
 use serde_json::json;
 
 use super::Common;
 use crate::admin_args::Change;
 use crate::output::{ListFormat, Outcome, Stdout};
-use crate::schemas::{NamedSource, SchemaFile, SubjectVersion, explain};
+use crate::schemas::{NamedSource, ProtoTree, SchemaFile, SubjectVersion, explain};
 use klog_base::printable;
 
 /// Register a schema as the next version of a subject
@@ -20,7 +22,8 @@ use klog_base::printable;
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog schemas register orders-value order.avsc
-  klog schemas register orders-value order.proto --reference money.proto=money:1")]
+  klog schemas register orders-value order.proto --reference money.proto=money:1
+  klog schemas register orders-value proto/shop/order.proto -I proto")]
 pub struct RegisterArgs {
     /// The subject, usually TOPIC-value or TOPIC-key
     #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -28,7 +31,7 @@ pub struct RegisterArgs {
     #[command(flatten)]
     file: FileArgs,
     /// Give the schema this id; the subject must be in the mode IMPORT
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
+    #[arg(long, value_name = "N", conflicts_with = "proto_path", value_parser = clap::value_parser!(i32).range(1..))]
     id: Option<i32>,
     /// With --id: give the schema this version
     #[arg(long, value_name = "N", requires = "id", value_parser = clap::value_parser!(i32).range(1..))]
@@ -69,6 +72,12 @@ struct FileArgs {
     /// :VERSION. May be repeated.
     #[arg(long, value_name = "NAME=SUBJECT", value_parser = NamedSource::parse_subject)]
     reference: Vec<NamedSource>,
+    /// Find the imports of a Protobuf file in this folder
+    ///
+    /// The subject of an imported file is its path in the import. `register` registers these files
+    /// first; `check` needs them registered. May be repeated.
+    #[arg(short = 'I', long, value_name = "DIR", conflicts_with_all = ["reference", "format_of_file"])]
+    proto_path: Vec<PathBuf>,
     /// Let the registry ignore differences in order
     #[arg(long)]
     normalize: bool,
@@ -83,17 +92,89 @@ fn format_named(name: String) -> Format {
 }
 
 impl FileArgs {
-    async fn load(&self, registry: &RegistryClient) -> anyhow::Result<SchemaFile> {
-        SchemaFile::load(&self.file, self.format_of_file, &self.reference, Some(registry)).await
+    /// The schema for `subject`. `version_of` gets the subject and the schema of each imported file.
+    /// A schema is `None` if one of its imports has no version.
+    async fn load(
+        &self,
+        registry: &RegistryClient,
+        subject: &str,
+        mut version_of: impl AsyncFnMut(&str, Option<&Definition>) -> anyhow::Result<Option<i32>>,
+    ) -> anyhow::Result<Option<Definition>> {
+        let context = context_of(subject);
+        if self.proto_path.is_empty() {
+            let references =
+                Vec::from_iter(self.reference.iter().map(|it| it.in_context_of(subject)));
+            let file =
+                SchemaFile::load(&self.file, self.format_of_file, &references, Some(registry));
+            let mut definition = file.await?.definition()?.clone();
+            // Serializers send the references within a context without it.
+            for it in definition.references.iter_mut().filter(|it| it.subject.starts_with(context))
+            {
+                it.subject.drain(..context.len());
+            }
+            return Ok(Some(definition));
+        }
+        let (tree, mut versions) = (ProtoTree::load(&self.file, &self.proto_path)?, HashMap::new());
+        for import in tree.imports {
+            let definition = with_references(import.text, &versions)?;
+            let version =
+                version_of(&format!("{context}{}", import.name), definition.as_ref()).await?;
+            versions.extend(version.map(|version| (import.name, version)));
+        }
+        with_references(tree.text, &versions)
     }
 }
 
+fn with_references(
+    schema: String,
+    versions: &HashMap<String, i32>,
+) -> anyhow::Result<Option<Definition>> {
+    let reference = |name: String| {
+        Some(Reference { version: *versions.get(&name)?, subject: name.clone(), name })
+    };
+    let references: Option<_> = imported_paths(&schema)?.into_iter().map(reference).collect();
+    Ok(references.map(|references| Definition {
+        schema_type: Format::Protobuf,
+        references,
+        schema,
+        ..Definition::default()
+    }))
+}
+
 pub async fn register(args: RegisterArgs) -> anyhow::Result<()> {
-    let (registry, subject, normalize) =
-        (args.common.registry()?, &args.subject, args.file.normalize);
-    let file = args.file.load(&registry).await?;
-    let definition = file.definition()?;
-    let failed = || format!("cannot register {} as {subject}", args.file.file.display());
+    let registry = args.common.registry()?;
+    let one = async |subject: &str, it: Option<&Definition>| {
+        register_one(&registry, &args, subject, it).await
+    };
+    let definition = args.file.load(&registry, &args.subject, &one).await?;
+    one(&args.subject, definition.as_ref()).await.map(drop)
+}
+
+/// Returns the version, unless a dry run has left it out.
+async fn register_one(
+    registry: &RegistryClient,
+    args: &RegisterArgs,
+    subject: &str,
+    definition: Option<&Definition>,
+) -> anyhow::Result<Option<i32>> {
+    let (mut outcome, normalize) =
+        (Outcome::new(args.change.dry_run, args.common.format), args.file.normalize);
+    let failed = || match subject == args.subject {
+        true => format!("cannot register {} as {subject}", args.file.file.display()),
+        false => format!("cannot register the import {subject}"),
+    };
+    let Some(definition) = definition else {
+        anyhow::ensure!(
+            args.change.dry_run,
+            "{}: the registry does not find its imports",
+            failed()
+        );
+        let line = json!({ "subject": subject, "version": null, "id": null, "new": true });
+        let would = format!(
+            "register a new version of {subject}, if it is compatible with its new imports"
+        );
+        return outcome.done(line, would, String::new()).map(|()| None);
+    };
     let look_up = async || {
         registry.look_up(subject, definition, normalize).await.map_err(explain).with_context(failed)
     };
@@ -122,13 +203,20 @@ pub async fn register(args: RegisterArgs) -> anyhow::Result<()> {
         false => (format!("keep {place}"), format!("the schema is already {place}")),
     };
     let line = json!({ "subject": subject, "version": version, "id": id, "new": is_new });
-    Outcome::new(args.change.dry_run, args.common.format).done(line, would, did)
+    outcome.done(line, would, did).map(|()| version)
 }
 
 pub async fn check(args: CheckArgs) -> anyhow::Result<()> {
     let (registry, SubjectVersion { subject, version }) = (args.common.registry()?, &args.subject);
-    let file = args.file.load(&registry).await?;
-    let reasons = registry.check(subject, *version, file.definition()?, args.file.normalize);
+    let version_of = async |import: &str, it: Option<&Definition>| {
+        let missing =
+            || format!("the import {import} is new or has changed; check and register it first");
+        let found = registry.look_up(import, it.with_context(missing)?, args.file.normalize).await;
+        Ok(Some(found.map_err(explain)?.with_context(missing)?.version))
+    };
+    let definition = args.file.load(&registry, subject, version_of).await?;
+    let definition = definition.context("an import is not registered")?;
+    let reasons = registry.check(subject, *version, &definition, args.file.normalize);
     let reasons = reasons.await.map_err(explain)?;
     // A misspelt subject would pass every check.
     if reasons.is_empty()

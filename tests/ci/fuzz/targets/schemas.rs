@@ -66,7 +66,14 @@ pub fn registry(input: &[u8]) {
             state.replay(change);
             continue;
         }
-        let request = Request { method, path, query, body: body.into(), accepts_new_fields: true };
+        let request = Request {
+            method,
+            path,
+            query,
+            body: body.into(),
+            accepts_new_fields: true,
+            ..Request::default()
+        };
         for change in answer(&state, &request, &Everything).map_or(Vec::new(), |it| it.changes) {
             let (key, value) = change.to_record();
             let read = Change::parse(&key, value.as_deref()).expect("klog reads its own records");

@@ -1,0 +1,142 @@
+//! Reads the schema of a request, and finds the version that has it already.
+
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use super::ApiError;
+use super::call::Call;
+use crate::annotations::{self, VERSION, are_equal, is_blank, merged};
+use crate::state::Version;
+use crate::{Definition, context_of, qualified};
+use klog_auth::Operation::Describe;
+use klog_schema::limits::MAX_IMPORTS;
+use klog_schema::{Format, InvalidSchema, Schema};
+
+#[derive(Deserialize)]
+struct Submitted {
+    #[serde(default)]
+    id: Option<i32>,
+    #[serde(default)]
+    version: Option<i32>,
+    #[serde(flatten)]
+    definition: Definition,
+}
+
+/// A valid schema from a request.
+pub(super) struct Candidate {
+    /// As a new version would have it: with inherited annotations, without references to `latest`.
+    pub definition: Definition,
+    /// The `metadata` and the `ruleSet` of the request itself.
+    submitted: [Option<Value>; 2],
+    /// Whether the request has only annotations, for the latest schema.
+    amends: bool,
+    pub parsed: Schema,
+    pub normalize: bool,
+    pub id: Option<i32>,
+    pub version: Option<i32>,
+}
+
+impl<'a> Call<'a> {
+    /// The body, and whether it takes its schema from `latest`.
+    fn submitted(&self, latest: Option<&Definition>) -> Result<(Submitted, bool), ApiError> {
+        let refused = |error: serde_json::Error| match error.is_data() {
+            true => ApiError::InvalidDefinition(error.to_string().chars().take(300).collect()),
+            false => ApiError::BadRequest(format!("the request is not JSON: {error}")),
+        };
+        let body = self.request.body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&self.request.body);
+        let mut body = Value::from(serde_json::from_slice::<Map<_, _>>(body).map_err(refused)?);
+        let annotations = [&body["metadata"], &body["ruleSet"]];
+        if !annotations.iter().all(|it| it.is_null() || it.is_object()) {
+            return Err(ApiError::InvalidDefinition("metadata and ruleSet must be objects".into()));
+        }
+        if !is_blank(&body["schemaTagsToAdd"]) || !is_blank(&body["schemaTagsToRemove"]) {
+            return Err(ApiError::InvalidDefinition("klog does not edit tags in a schema".into()));
+        }
+        let amends = (body["schema"].is_null() || body["schema"] == "")
+            && annotations.iter().any(|it| it.is_object());
+        if let Some(latest) = latest.filter(|_| amends) {
+            body["schema"] = json!(latest.schema);
+            body["schemaType"] = json!(latest.schema_type);
+            body["references"] = json!(latest.references);
+        }
+        Ok((serde_json::from_value(body).map_err(refused)?, amends))
+    }
+
+    pub fn candidate(&self, subject: &str) -> Result<Candidate, ApiError> {
+        let latest =
+            self.state.versions_of(subject).rfind(|it| !it.deleted).map(|it| &it.definition);
+        let (Submitted { id, version, mut definition }, amends) = self.submitted(latest)?;
+        let [id, version] = [id, version].map(|number| number.filter(|it| *it > 0));
+        if definition.references.len() > MAX_IMPORTS {
+            return Err(InvalidSchema::TooManyImports.into());
+        }
+        for reference in &mut definition.references {
+            let referred =
+                self.permitted(Describe, qualified(context_of(subject), &reference.subject))?;
+            let found = self.find(&referred, &reference.version.to_string(), reference.version > 0);
+            let missing =
+                |_| ApiError::MissingReference { subject: referred, version: reference.version };
+            reference.version = found.map_err(missing)?.version;
+        }
+        let config = self.state.config(Some(subject));
+        let normalize = self.flag("normalize") || config.normalize == Some(true);
+        let parsed = self.parse(subject, &definition)?;
+        // Readers expect text, also if the writer has sent a descriptor in base64.
+        let is_descriptor =
+            definition.schema_type == Format::Protobuf && !definition.schema.contains([';', '{']);
+        if is_descriptor || (normalize && id.is_none()) {
+            definition.schema = parsed.canonical(normalize);
+        } else if let Some(text) = definition.schema.strip_prefix('\u{feff}') {
+            definition.schema = text.to_owned();
+        }
+        let submitted = [&definition.metadata, &definition.rule_set]
+            .map(|it| it.clone().filter(|it| amends || !is_blank(it)));
+        // An import stays as it is, and so keeps its GUID.
+        if id.is_none() {
+            let [metadata, rule_set] = submitted.clone();
+            let metadata = metadata.or_else(|| latest?.metadata.clone());
+            let rule_set = rule_set.or_else(|| latest?.rule_set.clone());
+            definition.metadata =
+                merged([&config.default_metadata, &metadata, &config.override_metadata]);
+            definition.rule_set =
+                merged([&config.default_rule_set, &rule_set, &config.override_rule_set]);
+        }
+        let stated = annotations::property(&submitted[0], VERSION).and_then(|it| it.parse().ok());
+        let version = version.or(stated.filter(|it| *it > 0));
+        Ok(Candidate { definition, submitted, amends, parsed, normalize, id, version })
+    }
+
+    /// The latest version of the subject with the same schema. A request without annotations
+    /// matches any: a serializer knows only the text.
+    pub fn equal(
+        &self,
+        subject: &str,
+        candidate: &Candidate,
+        deleted: bool,
+    ) -> Option<&'a Version> {
+        let Candidate { definition: wanted, submitted: [metadata, rule_set], normalize, .. } =
+            candidate;
+        let fingerprint = Some(wanted.fingerprint(&candidate.parsed, *normalize));
+        let fits = |submitted: &Option<Value>, merged, stored| {
+            submitted.is_none() || are_equal(submitted, stored) || are_equal(merged, stored)
+        };
+        let versions = self.state.versions_of(subject).rev().filter(|it| deleted || !it.deleted);
+        versions.take(if candidate.amends { 1 } else { usize::MAX }).find(|it| {
+            let stored = &it.definition;
+            stored.schema_type == wanted.schema_type
+                && candidate.id.is_none_or(|id| id == it.id)
+                && candidate.version.is_none_or(|version| version == it.version)
+                && fits(metadata, &wanted.metadata, &stored.metadata)
+                && fits(rule_set, &wanted.rule_set, &stored.rule_set)
+                && (stored == wanted || self.state.fingerprint(it, *normalize) == fingerprint)
+        })
+    }
+
+    pub fn look_up(&self, subject: &str) -> Result<super::Outcome, ApiError> {
+        let (subject, deleted) = (self.subject(Describe, subject)?, self.flag("deleted"));
+        self.existing(&subject, deleted)?;
+        let candidate = Candidate { id: None, version: None, ..self.candidate(&subject)? };
+        let found = self.equal(&subject, &candidate, deleted).ok_or(ApiError::NoSuchSchema)?;
+        Ok(self.describe(found)?.into())
+    }
+}

@@ -1,0 +1,74 @@
+//! Finds the schema behind the id in a record. Contexts may use the same id for different schemas,
+//! and a reference means a subject of its schema's context.
+
+use serde::Deserialize;
+
+use super::{RegistryClient, Result, escaped};
+use crate::{Definition, context_of};
+use klog_schema::Schema;
+use klog_schema::framing::SchemaId;
+
+#[derive(Deserialize)]
+struct ContextId {
+    context: String,
+    id: i32,
+}
+
+/// `None` also if the registry lacks the path.
+pub(super) fn found<T>(answer: Result<T>) -> Result<Option<T>> {
+    match answer {
+        Err(error) if matches!(error.status(), Some(404 | 405)) => Ok(None),
+        other => other.map(Some),
+    }
+}
+
+impl RegistryClient {
+    /// The parsed schema of an id. `subject` is the likely one, such as `TOPIC-value`, or empty; it
+    /// selects among contexts.
+    pub async fn schema(&self, id: SchemaId, subject: &str) -> Result<Schema> {
+        let (mut query, mut hinted) = (String::new(), None);
+        if matches!(id, SchemaId::Number(_)) && !subject.is_empty() {
+            query = format!("&subject={}", escaped(subject));
+            hinted = match self.http.get(&format!("/schemas/ids/{id}?{}", &query[1..])).await {
+                // Some registries require that the subject has the id.
+                Err(error) if !error.is_outage() && context_of(subject).is_empty() => None,
+                other => Some(other?),
+            };
+        }
+        let definition: Definition = match hinted {
+            Some(definition) => definition,
+            None => {
+                query.clear();
+                self.definition(id).await?
+            }
+        };
+        let owner = match id {
+            _ if definition.references.is_empty() => None,
+            SchemaId::Number(id) => self.owners(id, &query).await?.pop(),
+            SchemaId::Guid(_) => self.context_of_guid(id, subject).await?,
+        };
+        self.parse(owner.as_deref().unwrap_or(subject), &definition).await
+    }
+
+    /// Empty with a registry that lacks this list, and so has no contexts.
+    async fn owners(&self, id: i32, query: &str) -> Result<Vec<String>> {
+        let path = format!("/schemas/ids/{id}/subjects?deleted=true{query}");
+        Ok(found(self.http.get(&path).await)?.unwrap_or_default())
+    }
+
+    /// The context in which `subject` has the schema, or else the first that has it.
+    async fn context_of_guid(&self, guid: SchemaId, subject: &str) -> Result<Option<String>> {
+        let all: Option<Vec<ContextId>> =
+            found(self.http.get(&format!("/schemas/guids/{guid}/ids")).await)?;
+        let mut first = None;
+        for ContextId { context, id } in all.unwrap_or_default() {
+            let context = format!(":{context}:");
+            let owners = self.owners(id, &format!("&subject={}", escaped(&context))).await?;
+            if owners.iter().any(|it| it == subject || it.strip_prefix(&context) == Some(subject)) {
+                return Ok(Some(context));
+            }
+            first.get_or_insert(context);
+        }
+        Ok(first)
+    }
+}
