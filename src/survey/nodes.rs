@@ -224,7 +224,7 @@ fn broker_state(fenced: bool, told: Option<&Told>) -> State {
     }
 }
 
-fn is_full(dir: &LogDir) -> bool {
+pub(super) fn is_full(dir: &LogDir) -> bool {
     dir.usable_bytes.is_some_and(|bytes| bytes < FULL_BYTES)
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use klog_client::{Admin, ClientError, ConfigResource, QuorumDescription, TopicDescription};
 use tokio::time::{Instant, sleep};
 
+use super::nodes::is_full;
 use super::{Survey, settings, voters};
 
 /// A running voter fetches several times within this time.
@@ -64,7 +65,9 @@ pub async fn outages(
     let topics = Vec::from_iter(survey.topics.iter().filter(is_here));
     let mut configs: BTreeMap<_, _> =
         settings::configs(admin, topics.iter().copied().map(resource)).await;
-    let running = BTreeSet::from_iter(survey.answering().map(|(id, _)| id));
+    // A replica on a full disk stays in sync only until the next record.
+    let with_room = survey.answering().filter(|(_, told)| !told.dirs.iter().flatten().any(is_full));
+    let running = BTreeSet::from_iter(with_room.map(|(id, _)| id));
     for topic in topics {
         let configs = configs.remove(&resource(topic)).transpose()?.unwrap_or_default();
         let min_isr =

@@ -186,7 +186,9 @@ impl TieredReplica {
         if self.partition.log().config().tiering.copy_disable {
             return Ok(false);
         }
-        if self.with_log(|replica| replica.log.roll_if_old(now))? {
+        // A full disk cannot roll, and gets room only after the uploads.
+        let rolled = self.with_log(|replica| replica.log.roll_if_old(now));
+        if matches!(rolled, Ok(true)) {
             // Only records on disk are uploaded.
             tokio::task::block_in_place(|| self.partition.flush_now())
                 .map_err(RemoteError::local)?;
@@ -198,7 +200,7 @@ impl TieredReplica {
             let found = tokio::task::block_in_place(find).map_err(RemoteError::local)?;
             // A follower's log may have other records.
             self.check_leads(epoch)?;
-            let Some(upload) = found else { return Ok(false) };
+            let Some(upload) = found else { return rolled.map(|_| false) };
             self.upload(epoch, &upload).await?;
         }
         Ok(true)

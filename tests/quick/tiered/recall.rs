@@ -9,8 +9,10 @@ use super::{bucket, start, url, with_records};
 fn recalled_topic_keeps_all_records_without_its_bucket() {
     let (mut nodes, _) = with_records(300);
     nodes.klog("topics trim t --before 15 --yes").text();
-    nodes.klog("topics alter t -c local.retention.bytes=-2").text();
     let off = "topics alter t -c remote.storage.enable=false -c remote.log.delete.on.disable=true";
+    let at_once = nodes.klog(&format!("{off} -c local.retention.bytes=-2"));
+    assert!(!at_once.ok && at_once.stderr.contains("node 1 lacks"), "{at_once:?}");
+    nodes.klog("topics alter t -c local.retention.bytes=-2").text();
     let early = nodes.klog(off);
     assert!(!early.ok && early.stderr.contains("node 1 lacks the offsets 15.."), "{early:?}");
     let recall = format!("topics recall t --data-dir {}", nodes.dir(1).display());

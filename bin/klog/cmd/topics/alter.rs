@@ -127,7 +127,7 @@ async fn alter(
         if untiering::is_asked_for(changes) {
             // The broker's objections come first.
             alter_configs(admin, name, changes, true).await?;
-            untiering::check(admin, name, args.yes).await?;
+            untiering::check(admin, name, changes, args.yes).await?;
         }
         alter_configs(admin, name, changes, dry_run).await?;
         for (key, value) in changes {

@@ -22,8 +22,13 @@ pub fn is_asked_for(changes: &[(String, Option<String>)]) -> bool {
 /// that of all replicas.
 ///
 /// # Errors
-/// The topic has no local retention, so its owner expects all records on the disks.
-pub async fn check(admin: &Admin, name: &TopicName, is_confirmed: bool) -> anyhow::Result<()> {
+/// The topic has no local retention after the changes, so its owner expects all records on the disks.
+pub async fn check(
+    admin: &Admin,
+    name: &TopicName,
+    changes: &[(String, Option<String>)],
+    is_confirmed: bool,
+) -> anyhow::Result<()> {
     let topic = [ConfigResource::Topic(name.to_string())];
     let mut configs = Vec::new();
     for (_, found) in admin.describe_configs(&topic, false).await.map_err(explain)? {
@@ -35,7 +40,11 @@ pub async fn check(admin: &Admin, name: &TopicName, is_confirmed: bool) -> anyho
     }
     let Err(gap) = first_gap(admin, name).await else { return Ok(()) };
     let gap = gap.context(format!("without tiered storage, {name} loses its older records"));
-    let keeps_all = ["local.retention.ms", "local.retention.bytes"].map(value) == [Some("-2"); 2];
+    let is_lifted = |key: &str| match changes.iter().rfind(|(changed, _)| changed == key) {
+        Some((_, new)) => new.as_deref().is_none_or(|new| new.trim() == "-2"),
+        None => value(key) == Some("-2"),
+    };
+    let keeps_all = is_lifted("local.retention.ms") && is_lifted("local.retention.bytes");
     // Kafka's way to turn tiering off stops the uploads first, which needs the same values.
     if keeps_all && !is_true(value("remote.log.copy.disable")) && !is_confirmed {
         let hint = "`klog topics recall` on each node copies them to its disk; --yes deletes them";
