@@ -76,6 +76,17 @@ enum Command {
     Completions(completions::Args),
 }
 
+impl Command {
+    /// Whether the output may be long or endless, so that a reader ends the command by leaving.
+    fn streams(&self) -> bool {
+        use Command::{Consume, DumpSegment, PerfTest, Produce, Simulate, Top};
+        matches!(
+            self,
+            Consume(_) | DumpSegment(_) | PerfTest(_) | Produce(_) | Simulate(_) | Top(_)
+        )
+    }
+}
+
 /// Runs a command line, which begins with the program's name.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     let args: Vec<OsString> = args.into_iter().collect();
@@ -99,6 +110,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Err(error) => return refuse(&error, &args),
     };
     logging::apply(&cli.log);
+    if !cli.command.streams() {
+        crate::output::Stdout::outlive_reader();
+    }
     let result = match cli.command {
         Command::Serve(args) => serve::run(args, &cli.log),
         Command::Produce(args) => produce::run(args, &cli.log),

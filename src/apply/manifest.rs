@@ -113,17 +113,15 @@ impl Manifest {
     pub(crate) fn claims(&self, section: Section, topic: Option<&str>) -> bool {
         let matches = |pattern: &Regex| topic.is_some_and(|topic| pattern.is_match(topic));
         let covers = |claim: &Claim| {
-            // A scope in a document without sections is for its file, or else for all files.
+            // A scope is for its file, or for all files if its file has no sections.
             let is_alone = |it: &Claim| {
                 self.claims.iter().all(|other| other.file != it.file || other.sections.is_empty())
             };
-            let is_shared =
-                |it: &&Claim| it.sections.is_empty() && (it.file == claim.file || is_alone(it));
-            let scopes = || self.claims.iter().filter(is_shared).chain([claim]);
-            let of_file = self.claims.iter().filter(|it| it.file == claim.file);
+            let is_shared = |it: &Claim| it.sections.is_empty() && is_alone(it);
+            let scopes = || self.claims.iter().filter(|it| it.file == claim.file || is_shared(it));
             let only = match &claim.only {
                 Some(own) => vec![own],
-                None => Vec::from_iter(of_file.chain(scopes()).filter_map(|it| it.only.as_ref())),
+                None => Vec::from_iter(scopes().filter_map(|it| it.only.as_ref())),
             };
             (only.is_empty() || only.into_iter().any(matches))
                 && !scopes().filter_map(|it| it.except.as_ref()).any(matches)
@@ -237,7 +235,9 @@ impl Reader {
             ("acls", Section::Acls),
             ("quotas", Section::Quotas),
         ];
-        let sections = sections.iter().filter(|(key, _)| fields.contains_key(key)).map(|it| it.1);
+        // A file may be cut after the name of a section. Only `{}` and `[]` mean "none".
+        let is_set = |key| fields.get(key).is_some_and(|it| !matches!(*it.node.value, Value::Null));
+        let sections = sections.iter().filter(|(key, _)| is_set(key)).map(|it| it.1);
         let (file, sections) = (document.place.file.clone(), sections.collect());
         self.manifest.claims.push(Claim { file, sections, only, except });
         if let Some(entry) = fields.get("configs") {

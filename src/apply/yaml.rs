@@ -9,6 +9,10 @@ use saphyr_parser::{Event, Parser, ScalarStyle};
 
 /// A valid file has four levels. The limit keeps recursion off the end of the stack.
 const MAX_DEPTH: usize = 16;
+/// The most bytes that the aliases of a file may stand for.
+const MAX_ALIASED: usize = 16 << 20;
+/// The bytes that a key or value counts beside its text.
+const NODE_BYTES: usize = 16;
 
 /// A line of a file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,7 +82,13 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Node>, Problem> {
     let is_tabbed = |line: &str| line.trim_start_matches(' ').starts_with('\t');
     let is_content = |line: &str| !line.trim().is_empty() && !line.trim().starts_with('#');
     let tabbed = text.lines().position(|line| is_tabbed(line) && is_content(line));
-    let mut reader = Reader { events: Parser::new_from_str(&text), place, anchors: HashMap::new() };
+    let mut reader = Reader {
+        events: Parser::new_from_str(&text),
+        place,
+        anchors: HashMap::new(),
+        written: 0,
+        aliased: 0,
+    };
     let mut documents = Vec::new();
     let read = reader.documents(&mut documents);
     // The width of a tab is unknown, and with it the level of its line. JSON has no levels.
@@ -102,11 +112,19 @@ fn without_curly_quotes(text: &str) -> &str {
     text.strip_prefix(QUOTES).and_then(|rest| rest.strip_suffix(QUOTES)).unwrap_or(text)
 }
 
+fn size_of_event(event: &Event) -> usize {
+    NODE_BYTES + if let Event::Scalar(text, ..) = event { text.len() } else { 0 }
+}
+
 struct Reader<P> {
     events: P,
     /// The place of the last event.
     place: Place,
-    anchors: HashMap<usize, Rc<Value>>,
+    /// Each value has its expanded size.
+    anchors: HashMap<usize, (Rc<Value>, usize)>,
+    /// The bytes of the events up to here, and those that their aliases add.
+    written: usize,
+    aliased: usize,
 }
 
 impl<'a, P> Reader<P>
@@ -118,6 +136,7 @@ where
             None => Ok(Event::StreamEnd),
             Some(Ok((event, span))) => {
                 self.place.line = span.start.line();
+                self.written += size_of_event(&event);
                 Ok(event)
             }
             Some(Err(error)) => {
@@ -139,11 +158,20 @@ where
 
     fn node(&mut self, event: Event<'a>, depth: usize) -> Result<Node, Problem> {
         let place = self.place.clone();
+        let before = (self.written + self.aliased).saturating_sub(size_of_event(&event));
         let (value, anchor) = match event {
             _ if depth > MAX_DEPTH => return Err(place.problem("the nesting is too deep")),
             Event::Alias(anchor) => {
                 let value = self.anchors.get(&anchor).cloned();
-                let value = value.ok_or_else(|| place.problem("the alias is inside its anchor"))?;
+                let (value, size) =
+                    value.ok_or_else(|| place.problem("the alias is inside its anchor"))?;
+                self.aliased += size;
+                if self.aliased > MAX_ALIASED {
+                    let most = MAX_ALIASED >> 20;
+                    return Err(
+                        place.problem(format!("the aliases expand to more than {most} MiB"))
+                    );
+                }
                 return Ok(Node { place, value });
             }
             Event::Scalar(text, ScalarStyle::Plain, anchor, _) => match &*text {
@@ -158,7 +186,7 @@ where
         let value = Rc::new(value);
         // 0 is the number of no anchor.
         if anchor > 0 {
-            self.anchors.insert(anchor, value.clone());
+            self.anchors.insert(anchor, (value.clone(), self.written + self.aliased - before));
         }
         Ok(Node { place, value })
     }
@@ -194,12 +222,10 @@ where
                 ("<<", Value::List(all))
                     if all.iter().all(|it| matches!(*it.value, Value::Map(_))) =>
                 {
+                    let mut known = HashSet::new();
                     for node in all {
                         let Value::Map(inherited) = &*node.value else { continue };
                         // The earlier mapping wins.
-                        let mut known = HashSet::<String>::from_iter(
-                            merged.iter().map(|it: &Entry| it.key.clone()),
-                        );
                         merged.extend(
                             inherited.iter().filter(|it| known.insert(it.key.clone())).cloned(),
                         );

@@ -1,8 +1,9 @@
-//! stdout, written in large pieces. A closed pipe ends the command without a message.
+//! stdout, written in large pieces. A closed pipe ends a command that only prints, without a message.
 
 use std::fs::File;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use anyhow::Context as _;
 
@@ -11,6 +12,8 @@ use crate::exit::Ended;
 
 /// Buffered bytes before a write.
 const PIECE: usize = 256 * 1024;
+
+static OUTLIVES_READER: AtomicBool = AtomicBool::new(false);
 
 /// A buffer for stdout. Dropping it discards unflushed bytes.
 pub struct Stdout {
@@ -21,6 +24,12 @@ pub struct Stdout {
 }
 
 impl Stdout {
+    /// Lets this process continue after a closed pipe. A command that changes or checks something
+    /// would otherwise exit with 0 before its work is done.
+    pub fn outlive_reader() {
+        OUTLIVES_READER.store(true, Relaxed);
+    }
+
     /// An empty buffer.
     pub fn new() -> Stdout {
         let own = std::io::stdout().as_fd().try_clone_to_owned();
@@ -74,6 +83,7 @@ impl Stdout {
         };
         self.waiting.clear();
         match written {
+            Err(e) if e.kind() == ErrorKind::BrokenPipe && OUTLIVES_READER.load(Relaxed) => Ok(()),
             Err(e) if e.kind() == ErrorKind::BrokenPipe => Err(Ended::BrokenPipe.into()),
             other => other.context("cannot write to stdout"),
         }

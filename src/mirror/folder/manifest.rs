@@ -9,6 +9,7 @@ use klog_base::{TopicId, TopicName, decode_text};
 use serde::{Deserialize, Serialize};
 
 use super::error::{FolderError, ManifestFault, cannot};
+use super::private_file;
 use crate::topic::{Partition, named};
 
 pub const FILE: &str = "mirror.json";
@@ -117,7 +118,7 @@ impl Manifest {
         let write = || {
             let mut text = serde_json::to_vec_pretty(self)?;
             text.push(b'\n');
-            let mut file = File::create(&next)?;
+            let mut file = private_file().truncate(true).open(&next)?;
             file.write_all(&text)?;
             file.sync_all()?;
             fs::rename(&next, &path)?;

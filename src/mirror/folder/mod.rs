@@ -11,3 +11,10 @@ mod writer;
 pub use error::{FolderError, ManifestFault, SegmentFault};
 pub use reader::Reader;
 pub use writer::Writer;
+
+/// Options that create a file for its owner alone, and follow no link.
+fn private_file() -> std::fs::OpenOptions {
+    let mut options = klog_os::own_file();
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
+}

@@ -13,6 +13,7 @@ use super::error::{FolderError, cannot};
 use super::manifest::{
     Manifest, NEXT_FILE, Segment, StoredOffset, StoredPartition, StoredTopic, segment_path,
 };
+use super::private_file;
 use crate::batches::header_of;
 use crate::target::Access;
 use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic, named};
@@ -117,11 +118,14 @@ impl Writer {
     fn discard_uncommitted(&self, key: &Partition) -> io::Result<()> {
         let Some(stored) = self.manifest.partition(key) else { return Ok(()) };
         let folder = self.folder.join(named(key));
+        if folder.is_symlink() {
+            return Err(io::Error::other(format!("{} is a symbolic link", folder.display())));
+        }
         fs::create_dir_all(&folder)?;
         if let Some(last) = stored.segments.last() {
             let path = segment_path(&self.folder, key, last.base_offset);
             if fs::metadata(&path)?.len() > last.bytes {
-                File::options().write(true).open(path)?.set_len(last.bytes)?;
+                private_file().open(path)?.set_len(last.bytes)?;
             }
         }
         for entry in fs::read_dir(folder)? {
@@ -198,7 +202,7 @@ impl Writer {
 
 /// Writes batches at a byte of a segment, and returns the byte behind them.
 fn append(path: &Path, at: u64, batches: &[Batch]) -> io::Result<u64> {
-    let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
+    let mut file = private_file().open(path)?;
     file.seek(SeekFrom::Start(at))?;
     let mut out = BufWriter::with_capacity(256 << 10, file);
     for batch in batches {

@@ -1,6 +1,7 @@
 //! Exit code 0 means that all is done: `mirror`, `apply` and the workers of a queue.
 
 use std::fs;
+use std::os::unix::fs::symlink;
 
 use harness::mirror::{COMPACTED, assert_fails, command, klog, klog_in};
 use harness::process::run;
@@ -93,8 +94,54 @@ fn prune_deletes_only_what_the_files_claim() {
     assert_fails(apply("cluster_id: other\ntopics: {}\n"), &["the file is for cluster other"]);
     apply("only_topics: blue.*\n---\ntopics:\n  blue.new:\n").output();
     assert!(topics().contains("red.sales") && !topics().contains("blue.old"), "{}", topics());
+    apply("except_topics: red.*\ntopics: {}\n---\ntopics:\n  blue.new:\n").output();
+    apply("topics:\n");
+    assert!(topics().contains("red.sales"), "an exception or a cut file: {}", topics());
     apply("topics: {}\n").output();
     assert!(topics().starts_with("_schemas") && topics().lines().count() == 1, "{}", topics());
+}
+
+#[test]
+fn closed_pipe_changes_neither_work_nor_verdict() {
+    let (own, _broker) = cluster();
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    fs::write(&file, "topics:\n  orders:\n").expect("room");
+    let apply = |option: &str| {
+        let (_, closed) = std::io::pipe().expect("a pipe");
+        let mut apply = command(&format!("apply {option} -b {own}"));
+        apply.arg(file.path()).stdout(closed).output().expect("klog runs").status.success()
+    };
+    assert_eq!(["--dry-run", "--yes", "--dry-run"].map(apply), [false, true, true]);
+}
+
+#[test]
+fn folder_with_a_dangling_link_or_huge_aliases_is_refused() {
+    let (own, _broker) = cluster();
+    let home = tempfile::tempdir().expect("a folder");
+    let apply = || klog_in(home.path(), &format!("apply . --prune --yes -b {own}"), "");
+    let doubled = (0..30).map(|at| format!("x-{0}: &a{0} [*a{at}, *a{at}]\n", at + 1));
+    let text = format!("x-0: &a0 text\n{}topics: {{}}\n", String::from_iter(doubled));
+    fs::write(home.path().join("a.yaml"), text).expect("room");
+    assert_fails(apply(), &["the aliases expand to more than 16 MiB"]);
+    symlink("gone", home.path().join("team")).expect("a link");
+    assert_fails(apply(), &["team is a link to nothing"]);
+}
+
+#[test]
+fn backup_writes_through_no_link() {
+    let (own, _broker) = cluster();
+    for name in ["mirror.json.next", "orders-0", "orders-0/00000000000000000000.log"] {
+        let home = tempfile::tempdir().expect("a folder");
+        let back_up = || {
+            own.run("produce orders", "a\n");
+            klog_in(home.path(), &format!("mirror --from {own} --to ./backup"), "")
+        };
+        back_up().output();
+        let (inside, outside) = (home.path().join("backup").join(name), home.path().join("other"));
+        fs::rename(&inside, &outside).or_else(|_| fs::write(&outside, "")).expect("room");
+        symlink(outside, inside).expect("a link");
+        assert_fails(back_up(), &["symbolic link"]);
+    }
 }
 
 /// Each job meets a mishap that its offset and its attempt choose.
@@ -107,6 +154,7 @@ fn each_job_ends_by_its_own_verdict_or_is_reported() {
             format!("consume jobs -g workers --share -e --jobs 2 --exec-timeout 5s -b {own}");
         run(command(&line).args(["--exec", script]), b"", PATIENCE)
     };
+    assert_fails(worker("echo 'open"), &["has a syntax error"]);
     // More often than a record has attempts.
     (0..6).for_each(|_| assert_fails(worker("no-such-program"), &["stays in the queue"]));
     let script = r#"case $KLOG_KEY.$KLOG_DELIVERIES in

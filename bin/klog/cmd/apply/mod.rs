@@ -119,6 +119,7 @@ fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
 /// Adds a file, or the files below a folder. A file that is left out would make `--prune` delete its
 /// topics, so links count too.
 fn collect(path: &Path, depth: usize, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+    anyhow::ensure!(depth == 0 || path.exists(), "{} is a link to nothing", path.display());
     if !path.is_dir() {
         let ending = path.extension().map(|it| it.to_string_lossy().to_lowercase());
         let is_read = depth == 0 || matches!(ending.as_deref(), Some("yaml" | "yml" | "json"));

@@ -62,6 +62,20 @@ pub struct Job {
 
 impl Job {
     /// # Errors
+    /// If the shell cannot parse the command. Its exit code would reject every record.
+    pub async fn check_syntax(command: &str) -> anyhow::Result<()> {
+        let mut shell = Command::new("sh");
+        shell.args(["-n", "-c", command]).stdin(Stdio::null());
+        let status = shell.status().await.context("cannot start sh")?;
+        // A signal, such as Ctrl-C, says nothing about the command.
+        anyhow::ensure!(
+            status.code().unwrap_or(0) == 0,
+            "the command of --exec has a syntax error"
+        );
+        Ok(())
+    }
+
+    /// # Errors
     /// If `sh` does not start.
     pub fn start(command: &str, held: &ShareRecord) -> anyhow::Result<Job> {
         let mut guard = Command::new("sh");

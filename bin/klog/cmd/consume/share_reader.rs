@@ -143,6 +143,7 @@ impl ShareReader {
     }
 
     async fn run_jobs(&mut self, worker: &Worker, signals: &Signals) -> anyhow::Result<()> {
+        Job::check_syntax(&worker.command).await?;
         let (mut running, mut waiting) = (FuturesUnordered::new(), VecDeque::new());
         let (stop, mut renewed) = (CancellationToken::new(), Instant::now());
         // The reason to take no further record. Running jobs go on.

@@ -239,8 +239,5 @@ fn print_addresses(broker: &Broker) -> anyhow::Result<()> {
     for address in broker.local_addrs() {
         out.buffer().extend_from_slice(format!("listening on {address}\n").as_bytes());
     }
-    match out.flush() {
-        Err(error) if matches!(error.downcast_ref(), Some(Ended::BrokenPipe)) => Ok(()),
-        other => other,
-    }
+    out.flush()
 }
