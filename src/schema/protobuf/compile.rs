@@ -70,7 +70,8 @@ pub fn file(
 /// The text is not a Protobuf file.
 pub fn imported_paths(text: &str) -> Result<Vec<String>, InvalidSchema> {
     crate::limits::check_sizes(text, &[])?;
-    let mut paths = read(OWN_NAME, text)?.file_descriptor_proto().dependency.clone();
+    let mut paths =
+        read(OWN_NAME, text, Options::Imported)?.file_descriptor_proto().dependency.clone();
     paths.retain(|path| built_in_file(path).is_err());
     Ok(paths)
 }
