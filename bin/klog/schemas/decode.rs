@@ -1,6 +1,6 @@
 //! Decodes the keys and values of records to JSON, by the ids in them or with schemas from files.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -95,7 +95,8 @@ struct Frame<'a> {
 pub struct Decoder {
     /// `None` without --decode.
     registry: Option<RegistryClient>,
-    schemas: HashMap<SchemaId, Schema>,
+    /// By topic, because contexts may use the same id for different schemas.
+    schemas: BTreeMap<String, HashMap<SchemaId, Schema>>,
     failures: HashMap<SchemaId, (String, Instant)>,
     /// While the registry is down, further ids fail without another wait.
     outage: Option<(String, Instant)>,
@@ -152,7 +153,7 @@ impl Decoder {
         let value = side("value", VALUE_HEADER, &args.schema, &args.message).await?;
         Ok(Decoder {
             registry: registry.filter(|_| args.decode),
-            schemas: HashMap::new(),
+            schemas: BTreeMap::new(),
             failures: HashMap::new(),
             outage: None,
             sides: [key, value],
@@ -174,7 +175,8 @@ impl Decoder {
             sides.filter_map(|(side, bytes)| Some(frame(record, side.header, bytes?)?.id));
         let has_failed =
             |id| self.failures.get(&id).is_some_and(|(_, at)| at.elapsed() < RETRY_AFTER);
-        ids.find(|id| !self.schemas.contains_key(id) && !has_failed(*id))
+        let known = self.schemas.get(record.topic);
+        ids.find(|id| !known.is_some_and(|it| it.contains_key(id)) && !has_failed(*id))
     }
 
     /// Gets the schemas of a record. A failure is reported with each record that it concerns.
@@ -189,7 +191,10 @@ impl Decoder {
                     let side = if key.is_some_and(|it| it.id == id) { "key" } else { "value" };
                     match registry.schema(id, &format!("{}-{side}", record.topic)).await {
                         Ok(schema) => {
-                            self.schemas.insert(id, schema);
+                            self.schemas
+                                .entry(record.topic.to_owned())
+                                .or_default()
+                                .insert(id, schema);
                             continue;
                         }
                         Err(error) => {
@@ -218,7 +223,7 @@ impl Decoder {
                 && self.outage.is_none()
                 && NUMERIC_KEY_BYTES.contains(&bytes.len())
                 && frame.as_ref().is_some_and(|it| !it.is_in_header);
-            decoded[at] = self.side(at, bytes, frame).unwrap_or_else(|cause| {
+            decoded[at] = self.side(record.topic, at, bytes, frame).unwrap_or_else(|cause| {
                 if may_be_plain {
                     return None;
                 }
@@ -241,6 +246,7 @@ impl Decoder {
 
     fn side(
         &mut self,
+        topic: &str,
         at: usize,
         bytes: &[u8],
         frame: Option<Frame>,
@@ -269,7 +275,7 @@ impl Decoder {
             };
         };
         let id = frame.id;
-        let Some(schema) = self.schemas.get(&id) else {
+        let Some(schema) = self.schemas.get(topic).and_then(|it| it.get(&id)) else {
             let cause = self.failures.get(&id).map_or("it was not fetched", |(cause, _)| cause);
             return Err(format!("cannot get schema {id}: {cause}"));
         };

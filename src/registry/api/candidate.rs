@@ -84,7 +84,11 @@ impl<'a> Call<'a> {
         // Readers expect text, also if the writer has sent a descriptor in base64.
         let is_descriptor =
             definition.schema_type == Format::Protobuf && !definition.schema.contains([';', '{']);
-        if is_descriptor || (normalize && id.is_none()) {
+        // Only Java reads Avro with comments.
+        let text = definition.schema.trim_start_matches('\u{feff}');
+        let has_comments = definition.schema_type == Format::Avro
+            && serde_json::from_str::<serde::de::IgnoredAny>(text).is_err();
+        if is_descriptor || ((normalize || has_comments) && id.is_none()) {
             definition.schema = parsed.canonical(normalize);
         } else if let Some(text) = definition.schema.strip_prefix('\u{feff}') {
             definition.schema = text.to_owned();
@@ -117,6 +121,14 @@ impl<'a> Call<'a> {
         let Candidate { definition: wanted, submitted: [metadata, rule_set], normalize, .. } =
             candidate;
         let fingerprint = Some(wanted.fingerprint(&candidate.parsed, *normalize));
+        // Java's generated classes send the referred types written out.
+        let written_out = candidate.parsed.written_out().filter(|_| wanted.references.is_empty());
+        let is_written_out = |stored: &Definition| {
+            written_out.is_some()
+                && !stored.references.is_empty()
+                && self.shows_imports(subject, stored)
+                && self.state.parse(subject, stored).is_ok_and(|it| it.written_out() == written_out)
+        };
         let fits = |submitted: &Option<Value>, merged, stored| {
             submitted.is_none() || are_equal(submitted, stored) || are_equal(merged, stored)
         };
@@ -128,7 +140,9 @@ impl<'a> Call<'a> {
                 && candidate.version.is_none_or(|version| version == it.version)
                 && fits(metadata, &wanted.metadata, &stored.metadata)
                 && fits(rule_set, &wanted.rule_set, &stored.rule_set)
-                && (stored == wanted || self.state.fingerprint(it, *normalize) == fingerprint)
+                && (stored == wanted
+                    || self.state.fingerprint(it, *normalize) == fingerprint
+                    || is_written_out(stored))
         })
     }
 

@@ -157,3 +157,12 @@ fn invalid_default_is_refused_only_in_new_schemas() {
     it.inherit("a", with(body.clone(), "id", 7));
     assert_eq!(it.register("a", body)["id"], 7);
 }
+
+#[test]
+fn avro_with_its_references_written_out_is_found() {
+    let (mut it, fixed) = (Api::default(), json!({ "type": "fixed", "name": "F", "size": 1 }));
+    it.register("f", avro(fixed.clone()));
+    let references = json!([{ "name": "F", "subject": "f", "version": 1 }]);
+    it.register("a", with(avro(["F"]), "references", references));
+    assert_eq!(it.send("POST /subjects/a", avro([fixed]))["id"], 2);
+}
