@@ -7,9 +7,13 @@
 pub use tracing::*;
 
 /// The start of a module's path, and the start of its logger's name. The first match counts.
-const PREFIXES: [(&str, &str); 11] = [
+const PREFIXES: [(&str, &str); 15] = [
     ("klog_cli::", "klog::"),
+    ("klog_node::produce", "klog::api::handlers::produce"),
+    ("klog_node::quorum_api", "klog::api::handlers::quorum_api"),
     ("klog_node", "klog::api"),
+    ("klog_partition::partitions::standing", "klog::partition::partitions::damaged_replica"),
+    ("klog_partition::partitions::unopened", "klog::partition::partitions::lost_replica"),
     // The engines of commands log under the names of their commands.
     ("klog_joining::join", "klog::cmd::serve::neighbours"),
     ("klog_joining", "klog::cmd::serve"),
@@ -109,6 +113,7 @@ mod tests {
             ("klog_log::recovery", "klog::log::recovery"),
             ("klog_client", "klog::client"),
             ("klog_node::fetch", "klog::api::fetch"),
+            ("klog_node::produce", "klog::api::handlers::produce"),
             ("klog_cli::cmd::serve", "klog::cmd::serve"),
             ("klog_cluster::fetcher", "klog::cluster::fetcher"),
             ("klog_joining::join", "klog::cmd::serve::neighbours"),
