@@ -160,7 +160,8 @@ pub enum MirrorNote {
     )]
     SchemasLeftOut { topic: TopicName },
     #[error(
-        "records of topic {topic} seem to have ids of schemas that the source's registry lacks"
+        "records of topic {topic} seem to have ids of schemas that the source's registry lacks, or \
+         hides from this user"
     )]
     SchemasUnknown { topic: TopicName },
     #[error(
