@@ -9,7 +9,7 @@ use klog_quota::{EntityType, QuotaEntity};
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::manifest::topic_of;
+use crate::claims::topic_of;
 use crate::state::{MissingRight, Section, State, Values};
 use crate::tree::{Tree, leaf};
 use crate::{DEFAULT, UNMANAGED};

@@ -5,6 +5,7 @@
 //! work, and [`until_visible`] waits for the result. [`Export`] goes the other way.
 
 pub mod acl_syntax;
+mod claims;
 mod error;
 mod export;
 mod manifest;

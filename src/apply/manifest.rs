@@ -1,9 +1,8 @@
 //! Reads the wanted state from files. Reports all problems at once, each with its file and line.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
-use klog_auth::{Acl, PatternType, Permission, ResourceType, WILDCARD};
+use klog_auth::{Acl, PatternType, Permission, WILDCARD};
 use klog_base::TopicName;
 use klog_client::ByteString;
 use klog_config::nearest;
@@ -11,6 +10,7 @@ use klog_quota::{QuotaEntity, QuotaKey};
 use regex::Regex;
 
 use crate::acl_syntax::{operation, principal, target};
+use crate::claims::{Claim, Claims, Section, topic_of};
 use crate::yaml::{self, Entry, Place, Problem, Value};
 use crate::{DEFAULT, UNMANAGED};
 
@@ -24,27 +24,9 @@ pub struct Manifest {
     pub(crate) topics: Placed<TopicName, Topic>,
     /// The cluster that the files are for.
     pub(crate) cluster_id: Option<(String, Place)>,
-    claims: Vec<Claim>,
-    /// Topics that the caller keeps out of the plan.
-    excluded: Vec<Regex>,
+    pub(crate) claims: Claims,
     pub(crate) acls: Option<BTreeMap<Acl, Place>>,
     pub(crate) quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
-}
-
-/// A document's claim that its sections list everything within its scope.
-struct Claim {
-    file: Rc<str>,
-    sections: Vec<Section>,
-    only: Option<Regex>,
-    except: Option<Regex>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Section {
-    Configs,
-    Topics,
-    Acls,
-    Quotas,
 }
 
 pub struct Topic {
@@ -88,6 +70,14 @@ impl Manifest {
                 reader.document(&Entry { key: "the file".into(), place: node.place.clone(), node });
             }
         }
+        for (name, (_, place)) in &reader.manifest.topics {
+            if !reader.manifest.claims.may_list(&place.file, name) {
+                let text = format!(
+                    "topic {name} is listed, but only_topics or except_topics leaves it out"
+                );
+                reader.problems.push(place.problem(text));
+            }
+        }
         if reader.problems.is_empty() { Ok(reader.manifest) } else { Err(reader.problems) }
     }
 
@@ -96,44 +86,8 @@ impl Manifest {
         let is_kept = |name: &str| !patterns.iter().any(|it| it.is_match(name));
         self.topics.retain(|name, _| is_kept(name));
         self.acls.iter_mut().for_each(|all| all.retain(|acl, _| topic_of(acl).is_none_or(is_kept)));
-        self.excluded = patterns;
+        self.claims.excluded = patterns;
     }
-
-    /// [`Self::claims`] for an ACL. A prefix or a wildcard may cover topics that were taken out.
-    pub(crate) fn claims_acl(&self, acl: &Acl) -> bool {
-        let has_exceptions =
-            !self.excluded.is_empty() || self.claims.iter().any(|it| it.except.is_some());
-        let is_broad = acl.resource == ResourceType::Topic
-            && (acl.pattern == PatternType::Prefixed || topic_of(acl).is_none());
-        !(has_exceptions && is_broad) && self.claims(Section::Acls, topic_of(acl))
-    }
-
-    /// Whether the files claim to list all items of a section like one that concerns this `topic`, or
-    /// none. A document with a scope claims only its own topics and their ACLs.
-    pub(crate) fn claims(&self, section: Section, topic: Option<&str>) -> bool {
-        let matches = |pattern: &Regex| topic.is_some_and(|topic| pattern.is_match(topic));
-        let covers = |claim: &Claim| {
-            // A scope is for its file, or for all files if its file has no sections.
-            let is_alone = |it: &Claim| {
-                self.claims.iter().all(|other| other.file != it.file || other.sections.is_empty())
-            };
-            let is_shared = |it: &Claim| it.sections.is_empty() && is_alone(it);
-            let scopes = || self.claims.iter().filter(|it| it.file == claim.file || is_shared(it));
-            let only = match &claim.only {
-                Some(own) => vec![own],
-                None => Vec::from_iter(scopes().filter_map(|it| it.only.as_ref())),
-            };
-            (only.is_empty() || only.into_iter().any(matches))
-                && !scopes().filter_map(|it| it.except.as_ref()).any(matches)
-        };
-        !self.excluded.iter().any(matches)
-            && self.claims.iter().any(|claim| claim.sections.contains(&section) && covers(claim))
-    }
-}
-
-/// The name or the prefix of the topics that an ACL is about.
-pub(crate) fn topic_of(acl: &Acl) -> Option<&str> {
-    (acl.resource == ResourceType::Topic && *acl.name != *WILDCARD).then_some(&*acl.name)
 }
 
 struct Reader {
@@ -239,7 +193,7 @@ impl Reader {
         let is_set = |key| fields.get(key).is_some_and(|it| !matches!(*it.node.value, Value::Null));
         let sections = sections.iter().filter(|(key, _)| is_set(key)).map(|it| it.1);
         let (file, sections) = (document.place.file.clone(), sections.collect());
-        self.manifest.claims.push(Claim { file, sections, only, except });
+        self.manifest.claims.documents.push(Claim { file, sections, only, except });
         if let Some(entry) = fields.get("configs") {
             let mut all = self.manifest.configs.take().unwrap_or_default();
             self.configs(entry, &mut all);

@@ -9,7 +9,7 @@ use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
 
-use crate::manifest::Section::{Configs, Quotas, Topics};
+use crate::claims::Section::{Configs, Quotas, Topics};
 use crate::manifest::{self, Manifest, Placed};
 use crate::risk;
 use crate::state::{self, Section, State, Values};
@@ -47,7 +47,7 @@ impl Plan {
         {
             plan.check_cluster_keys(wanted, found);
             let subject = Line::new(Verb::Change, "cluster", None);
-            let is_claimed = manifest.claims(Configs, None);
+            let is_claimed = manifest.claims.has(Configs, None);
             plan.configs(ConfigResource::Broker(None), &subject, (wanted, is_claimed), found);
         }
         for (name, (wanted, place)) in &manifest.topics {
@@ -57,7 +57,9 @@ impl Plan {
             }
         }
         for name in state.topics.keys().filter(|name| !manifest.topics.contains_key(*name)) {
-            if !state.holds_state(name) && manifest.claims(Topics, Some(name)) && plan.may_delete()
+            if !state.holds_state(name)
+                && manifest.claims.has(Topics, Some(name))
+                && plan.may_delete()
             {
                 let line = Line::new(Verb::Delete, "topic", Some(name.to_string()));
                 let line = line.with_loss(Some("deletes all its records".to_owned()));
@@ -69,7 +71,7 @@ impl Plan {
         }
         if let Some((wanted, found)) = plan.both(&manifest.quotas, &state.quotas, "the quotas") {
             let (no_wanted, no_found) = (Placed::new(), BTreeMap::new());
-            let others = found.keys().filter(|_| manifest.claims(Quotas, None));
+            let others = found.keys().filter(|_| manifest.claims.has(Quotas, None));
             for entity in BTreeSet::from_iter(wanted.keys().chain(others)) {
                 let wanted = wanted.get(entity).unwrap_or(&no_wanted);
                 plan.quotas(entity, wanted, found.get(entity).unwrap_or(&no_found));
@@ -259,7 +261,7 @@ impl Plan {
             }
         }
         for acl in found.into_iter().filter(|acl| !wanted.contains_key(acl)) {
-            if manifest.claims_acl(acl) && self.may_delete() {
+            if manifest.claims.has_acl(acl) && self.may_delete() {
                 self.add(Action::DeleteAcl(acl.clone()), line(Verb::Delete, acl), None);
             }
         }
