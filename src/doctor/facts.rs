@@ -18,7 +18,7 @@ use klog_survey::settings::{self, Configs, is_denied};
 use klog_survey::{Controllers, Survey, address};
 use tokio::time::Instant;
 
-use super::groups::Stalls;
+use super::stalls::Stalls;
 
 /// Kafka's default of `transaction.max.timeout.ms`.
 const LONGEST_TRANSACTION_MS: i64 = 900_000;
@@ -180,11 +180,14 @@ impl Cluster {
             stalls: Stalls::default(),
         };
         let (stalls, expiring, hanging, idle_targets) = tokio::join!(
-            Stalls::find(&cluster, admin, now()),
+            Stalls::find(admin, &cluster.survey, &cluster.groups, &cluster.ends, now()),
             cluster.find_expiring(admin),
             cluster.find_hanging(admin),
             cluster.find_idle_targets(admin),
         );
+        if let Some(error) = &stalls.failure {
+            gaps.insert("the losses of share groups", DESCRIBE_CLUSTER.or_failure(error));
+        }
         match expiring {
             Ok(expiring) => cluster.expiring = expiring,
             Err(error) => {

@@ -1,23 +1,14 @@
 //! Checks the groups: their coordinators, their offsets, and whether they get on.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
-
-use klog_base::{Millis, TopicName, count, quoted};
-use klog_client::{Admin, GroupState, GroupType, OffsetRange};
+use klog_base::{TopicName, count, quoted};
+use klog_client::{GroupState, GroupType};
 use klog_survey::lag::{self, Group};
-use klog_survey::lookup::Partition;
-use klog_survey::queues::{DeadLetterFault, QueueConfigs};
 use klog_survey::settings;
 
 use super::facts::{Cluster, EXPIRING_PERCENT};
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
-
-/// Kafka Connect commits once a minute, and Kafka Streams twice.
-const STUCK_MS: i64 = 120_000;
-/// Longer than the interval of a consumer's automatic commits.
-const WATCH: Duration = Duration::from_secs(6);
+use super::stalls::Stall;
 
 /// Each is created at its first use, with the replicas of this config. The last field is who needs it.
 const COORDINATOR_TOPICS: [(&str, &str, &str); 3] = [
@@ -25,79 +16,6 @@ const COORDINATOR_TOPICS: [(&str, &str, &str); 3] = [
     ("__transaction_state", "transaction.state.log.replication.factor", "transactions"),
     ("__share_group_state", "share.coordinator.state.topic.replication.factor", "share groups"),
 ];
-
-/// The reasons why groups do not get on, by group.
-#[derive(Default)]
-pub struct Stalls {
-    /// A partition of a member, and the timestamp of the record at which it stands.
-    stuck: BTreeMap<String, (Partition, i64)>,
-    dead_letters: BTreeMap<String, DeadLetterFault>,
-}
-
-impl Stalls {
-    pub async fn find(cluster: &Cluster, admin: &Admin, now: Millis) -> Stalls {
-        let mut stalls =
-            Stalls { stuck: find_stuck(cluster, admin, now).await, ..Stalls::default() };
-        let listings = cluster.groups.iter().map(|group| &group.listing);
-        for listing in listings.filter(|it| it.kind == Some(GroupType::Share)) {
-            if let Ok(configs) = QueueConfigs::read(admin, &listing.group).await
-                && let Some(fault) = configs.dead_letter_fault(admin).await
-            {
-                stalls.dead_letters.insert(listing.group.clone(), fault);
-            }
-        }
-        stalls
-    }
-}
-
-/// Members that have an old record before them, and commit nothing while klog watches.
-async fn find_stuck(
-    cluster: &Cluster,
-    admin: &Admin,
-    now: Millis,
-) -> BTreeMap<String, (Partition, i64)> {
-    let is_running = |group: &&Group| group.listing.state == Some(GroupState::Stable);
-    let mut unread = Vec::new();
-    for group in cluster.groups.iter().filter(is_running) {
-        unread.extend(group.positions().filter_map(|(topic, it)| {
-            let end =
-                cluster.ends.of(topic).value(it.partition).filter(|end| it.committed < *end)?;
-            let (topic, partition) = (topic.clone(), it.partition);
-            Some((group, it, OffsetRange { topic, partition, from: it.committed, end }))
-        }));
-    }
-    let first = admin.first_records(&Vec::from_iter(unread.iter().map(|it| it.2.clone()))).await;
-    let time = |range: &OffsetRange| Some(first.get(range)?.as_ref().ok()?.as_ref()?.timestamp?.0);
-    unread.retain(|(.., range)| {
-        time(range).is_some_and(|time| now.0.saturating_sub(time) > STUCK_MS)
-    });
-    let mut ids = Vec::from_iter(unread.iter().map(|(group, ..)| group.listing.group.clone()));
-    ids.dedup();
-    let described = BTreeMap::from_iter(admin.describe_groups(&ids).await);
-    // Offsets stay when a group no longer reads their topic.
-    unread.retain(|(group, _, range)| {
-        let members =
-            described.get(&group.listing.group).into_iter().flatten().flat_map(|it| &it.members);
-        let mut assigned =
-            members.filter_map(|member| member.assignment.as_ref()?.get(&range.topic));
-        assigned.any(|partitions| partitions.contains(&range.partition))
-    });
-    if unread.is_empty() {
-        return BTreeMap::new();
-    }
-    tokio::time::sleep(WATCH).await;
-    let mut named = Vec::from_iter(
-        unread.iter().map(|(it, ..)| (&*it.listing.group, it.listing.kind.as_ref())),
-    );
-    named.dedup();
-    let later = BTreeMap::from_iter(lag::progress(admin, &named).await);
-    let stuck = unread.iter().filter_map(|(group, before, range)| {
-        let (id, partition) = (&group.listing.group, (range.topic.clone(), range.partition));
-        let after = later.get(id)?.as_ref().ok()?.get(&partition)?;
-        (after.committed == before.committed).then_some((id.clone(), (partition, time(range)?)))
-    });
-    stuck.collect()
-}
 
 pub fn check(cluster: &Cluster, findings: &mut Findings) {
     replication_factors(cluster, findings);
@@ -185,14 +103,24 @@ fn progress(cluster: &Cluster, group: &Group, command: &str, findings: &mut Find
             fault.to_string(),
             &format!("{} --dry-run", fault.remedy()),
         );
-    } else if let Some(((topic, partition), since)) = cluster.stalls.stuck.get(id) {
+    } else if let Some(Stall { partition: (topic, partition), since, watched }) =
+        cluster.stalls.stuck.get(id)
+    {
         let since = (findings.wording.time)(*since);
-        findings.add(
-            (Warning, "group-stuck"),
-            format!("a member of group {id} does not get on in {topic}[{partition}]"),
-            format!("its next record is from {since}, and it committed nothing within {WATCH:?}; look at its log"),
-            command,
-        );
+        match watched {
+            Some(watched) => findings.add(
+                (Warning, "group-stuck"),
+                format!("a member of group {id} makes no progress in {topic}[{partition}]"),
+                format!("its next record is from {since}, and it committed nothing within {watched:?}; look at its log"),
+                command,
+            ),
+            None => findings.add(
+                (Warning, "no-workers"),
+                format!("share group {id} has no members, and records wait in {topic}[{partition}]"),
+                format!("the oldest is from {since}; start a worker, or delete the group if it is unused"),
+                command,
+            ),
+        }
     }
     if group.listing.state == Some(GroupState::NotReady) {
         let cause = "a source topic is missing, an internal topic cannot be created, or topics that \
@@ -216,7 +144,9 @@ fn retention(cluster: &Cluster, group: &Group, command: &str, findings: &mut Fin
         let lost = positions.iter().filter_map(|it| {
             Some(it.records_before(cluster.starts.of(topic).value(it.partition)?))
         });
-        let lost = lost.filter(|lost| *lost > marker).fold(0, i64::saturating_add);
+        let skipped = cluster.stalls.skipped.get(&(id.clone(), topic.clone())).copied();
+        let lost =
+            lost.filter(|lost| *lost > marker).fold(skipped.unwrap_or(0), i64::saturating_add);
         let expiring = positions.iter().filter_map(|it| {
             Some(it.records_before(*cluster.expiring.get(&(topic.clone(), it.partition))?))
         });

@@ -10,6 +10,7 @@ mod facts;
 mod finding;
 mod groups;
 mod nodes;
+mod stalls;
 mod topics;
 
 pub use bundle::bundle;

@@ -40,7 +40,7 @@ fn availability(cluster: &Cluster, findings: &mut Findings) {
                 (Warning, "under-replicated"),
                 format!("{subject} under-replicated"),
                 "a follower has stopped or is catching up",
-                "topics describe --under-replicated",
+                "cluster",
             ),
         }
     }

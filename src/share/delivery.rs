@@ -319,9 +319,14 @@ impl Delivery {
         count
     }
 
-    /// Gives up the records below the start of the log, except those that members hold.
-    pub fn skip_to(&mut self, log_start: i64) {
+    /// Gives up the records below the start of the log, except those that members hold. Returns
+    /// their number, which includes markers and gaps.
+    pub fn skip_to(&mut self, log_start: i64) -> i64 {
+        self.extend_to(log_start - 1);
+        let waiting = self.runs.iter().filter(|(.., run)| run.is_ready(i64::MAX));
+        let lost = waiting.map(|(first, last, _)| (log_start.min(last + 1) - first).max(0)).sum();
         self.skip(self.start, log_start - 1);
+        lost
     }
 
     fn skip(&mut self, first: i64, last: i64) {

@@ -7,10 +7,13 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use klog_base::{Order as _, TopicName};
-use klog_client::{Admin, ClientError, GroupListing, GroupType, OffsetRange};
+use klog_client::{
+    Admin, ClientError, GroupListing, GroupType, Isolation, OffsetRange, OffsetSpec,
+};
 
 use super::lookup::{self, Partition};
 use super::offsets::Readings;
+use super::queues::{OFFSET_RESET, QueueConfigs};
 use super::{Survey, at_once};
 
 /// The place of a group in one partition.
@@ -28,6 +31,12 @@ impl Position {
     /// For a share group whose coordinator does not count, all records from its start offset on.
     pub fn lag(self, end: Option<i64>) -> Option<i64> {
         self.unfinished.or_else(|| Some(self.records_before(end?)))
+    }
+
+    /// Whether the group has finished a record since `earlier`, or was reset.
+    pub fn has_moved_since(self, earlier: Position) -> bool {
+        self.committed != earlier.committed
+            || self.unfinished.zip(earlier.unfinished).is_some_and(|(now, before)| now < before)
     }
 
     /// The unread records before `offset`. For a share group this is an upper limit.
@@ -134,13 +143,47 @@ fn is_share(kind: Option<&GroupType>) -> bool {
 }
 
 async fn share_progress(admin: &Admin, group: &str) -> Result<Progress, ClientError> {
-    let mut progress = Progress::default();
+    let (mut progress, mut topics) = (Progress::default(), Vec::new());
     for (partition, offset) in admin.list_share_offsets(group).await? {
+        topics.push(partition.0.clone());
         if let Some(start) = offset.start {
             progress.add(partition, start, offset.lag);
         }
     }
+    topics.dedup();
+    if !topics.is_empty() {
+        add_new_partitions(admin, group, &topics, &mut progress).await?;
+    }
     Ok(progress)
+}
+
+/// A share group has no state in a partition until a member fetches, but records wait there.
+async fn add_new_partitions(
+    admin: &Admin,
+    group: &str,
+    topics: &[TopicName],
+    progress: &mut Progress,
+) -> Result<(), ClientError> {
+    let mut new = Vec::new();
+    for (name, topic) in admin.describe_topics(topics).await? {
+        for partition in topic.iter().flat_map(|it| &it.partitions) {
+            let key = (name.clone(), partition.partition);
+            match (progress.get(&key), partition.leader) {
+                (Some(_), _) => {}
+                (None, Some(_)) => new.push((key.0, key.1, OffsetSpec::Earliest)),
+                // Its end is unknown too, and so is the lag.
+                (None, None) => progress.add(key, 0, None),
+            }
+        }
+    }
+    let skips = |configs: QueueConfigs| configs.value(OFFSET_RESET) == Some("latest");
+    if new.is_empty() || QueueConfigs::read(admin, group).await.is_ok_and(skips) {
+        return Ok(());
+    }
+    for (partition, start) in admin.list_offsets(&new, Isolation::ReadUncommitted).await? {
+        progress.add(partition, start?.offset.unwrap_or(0), None);
+    }
+    Ok(())
 }
 
 /// The lag of each group over all its partitions; see [`progress`] for `groups`. Leaves out groups
@@ -207,7 +250,12 @@ impl Group {
 
 /// The groups, sorted by id, and the brokers that did not list theirs.
 pub async fn groups(admin: &Admin, survey: &Survey) -> (Vec<Group>, Vec<i32>) {
-    let asked = survey.answering().map(|(id, _)| {
+    groups_of(admin, Vec::from_iter(survey.answering().map(|(id, _)| id))).await
+}
+
+/// [`groups`] of these brokers.
+pub(crate) async fn groups_of(admin: &Admin, brokers: Vec<i32>) -> (Vec<Group>, Vec<i32>) {
+    let asked = brokers.into_iter().map(|id| {
         let admin = admin.clone();
         async move { (id, admin.sample_groups(id).await) }
     });

@@ -4,8 +4,9 @@
 //! A [`Survey`] has nodes, controllers and partitions; [`nodes`], [`partitions`], [`voters`] and
 //! [`findings`] judge them. [`probe`] examines a single address, [`settings`] reads configs and
 //! ACLs, [`offsets`] the offsets of partitions, and [`lag`] the progress of groups. [`lookup`]
-//! reads a few topics and offsets without a survey.
+//! reads a few topics and offsets without a survey, and [`activity`] their readers and last records.
 
+pub mod activity;
 mod certificates;
 pub mod findings;
 pub mod lag;

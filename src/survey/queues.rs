@@ -1,5 +1,7 @@
 //! The configs of a share group that decide what becomes of its records.
 
+use std::time::Duration;
+
 use klog_base::TopicName;
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigOwner, ConfigResource, ConfigSource};
 
@@ -54,6 +56,10 @@ impl QueueConfigs {
 
     pub fn delivery_limit(&self) -> Option<u16> {
         self.value("share.delivery.count.limit")?.parse().ok()
+    }
+
+    pub fn lock_duration(&self) -> Option<Duration> {
+        self.value("share.record.lock.duration.ms")?.parse().ok().map(Duration::from_millis)
     }
 
     pub fn dead_letter_topic(&self) -> Option<TopicName> {

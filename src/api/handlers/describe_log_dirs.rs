@@ -2,7 +2,8 @@
 //! all) and their sizes. A partition that is being moved to a directory is there too, as a future
 //! replica with its lag. An offline directory is error 56. v3: a top-level error; v4: the size and
 //! free space of the file system; v5: whether the directory is cordoned. klog's own tagged field has
-//! the reason why tiered storage does not work.
+//! the reason why tiered storage does not work. A request with that field gets the recent losses of
+//! share groups in the second one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,15 +25,27 @@ pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsRespon
     Reply::later(async move {
         let describe = tokio::task::spawn_blocking(move || {
             let failure = node.tiering.as_ref().and_then(|tiering| tiering.failure());
+            let losses = request.unknown_tags.klog().map(|_| share_losses(&node).into());
             DescribeLogDirsResponse {
                 results: describe(&node, request.topics.as_deref()),
-                unknown_tags: UnknownTags::of_klog(failure.map(Into::into)),
+                unknown_tags: UnknownTags::of_klog(failure.map(Into::into))
+                    .with_klog_detail(losses),
                 ..Default::default()
             }
         });
         let failed = |_| DescribeLogDirsResponse::failed(ErrorCode::UnknownServerError);
         describe.await.unwrap_or_else(failed)
     })
+}
+
+/// Each loss is the text `RECORDS TOPIC GROUP` and the byte 0xff, which UTF-8 never has.
+fn share_losses(node: &Node) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for (group, topic, records) in node.shares.recent_losses() {
+        bytes.extend_from_slice(format!("{records} {topic} {group}").as_bytes());
+        bytes.push(0xff);
+    }
+    bytes
 }
 
 fn describe(node: &Node, wanted: Option<&[DescribableLogDirTopic]>) -> Vec<DescribeLogDirsResult> {

@@ -1,6 +1,7 @@
 //! ShareFetch (key 78), v1 and v2. Applies acknowledgements, and then waits until the member has
 //! acquired a record: `min_bytes` has no effect. v2: exact limits (KIP-1206), and renewal of locks
-//! (KIP-1222).
+//! (KIP-1222). A request with klog's own tagged field gets the number of lost records in that of a
+//! partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use klog_wire::share_fetch::{
     AcquiredRecords, NodeEndpoint, PartitionData, ShareFetchRequest, ShareFetchResponse,
     ShareFetchableTopicResponse,
 };
-use klog_wire::{Fields, Records};
+use klog_wire::{Fields, Records, UnknownTags};
 
 /// The acquire mode with exact limits.
 const RECORD_LIMIT: i8 = 1;
@@ -109,12 +110,16 @@ async fn fetch(
                     {
                         wake_at = wake_at.min(Instant::now() + millis((at - steady_ms()).max(1)));
                     }
-                    partition.fetch(&demand, most.saturating_sub(bytes), &session.is_open).await
+                    let fetched = partition
+                        .fetch(&demand, most.saturating_sub(bytes), &session.is_open)
+                        .await;
+                    let lost = || request.unknown_tags.klog().map_or(0, |_| partition.take_lost());
+                    fetched.map(|fetched| Fetched { lost: lost(), ..fetched })
                 }
                 Err(code) => Err(*code),
             };
-            if let Ok(Fetched { records, acquired }) = &fetched {
-                if acquired.is_empty() {
+            if let Ok(Fetched { records, acquired, lost }) = &fetched {
+                if acquired.is_empty() && *lost == 0 {
                     continue;
                 }
                 bytes += records.len();
@@ -162,7 +167,9 @@ async fn respond(
     for (id, fetched) in fetched {
         let data = all.entry(id).or_default();
         data.error_code = fetched.as_ref().err().copied().unwrap_or_default().to_wire();
-        let Fetched { records, acquired } = fetched.unwrap_or_default();
+        let Fetched { records, acquired, lost } = fetched.unwrap_or_default();
+        data.unknown_tags =
+            UnknownTags::of_klog((lost > 0).then(|| lost.to_be_bytes().to_vec().into()));
         data.records = Some(Records::Bytes(records));
         data.acquired_records.extend(acquired.iter().map(|it| AcquiredRecords {
             first_offset: it.first,

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use bytestring::ByteString;
 
 use klog_base::{Millis, Offset, TopicId, TopicPartition};
+use klog_config::ShareReset;
+use klog_meta::share_group_config;
 use klog_node::Node;
 use klog_partition::{Partition, Slot, TopicLogs};
 
@@ -77,6 +79,7 @@ pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
     groups.rotate_left(begin);
     let mut unfinished = None;
     for (at, found) in groups.into_iter().enumerate() {
+        let is_share = found.lock().group.kind() == "share";
         let (id, committed): (ByteString, Vec<(TopicPartition, i64)>) = {
             let coordinated = found.lock();
             *stats.states.entry(coordinated.group.state_name()).or_default() += 1;
@@ -102,6 +105,9 @@ pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
             }
             stats.lags.insert((id.clone(), name.as_str().into()), lag);
         }
+        if is_share {
+            add_new_partitions(node, &id, &mut lookup, &mut stats);
+        }
         if lookup.is_exhausted() {
             unfinished.get_or_insert(begin + at);
         }
@@ -117,6 +123,30 @@ pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
     }
     *cache = LagCache { times: lookup.used, begin: unfinished.unwrap_or(0) };
     stats
+}
+
+/// Adds the partitions that a share group will read from their start, once a member joins.
+fn add_new_partitions(
+    node: &Node,
+    id: &ByteString,
+    lookup: &mut LagLookup,
+    stats: &mut GroupStats,
+) {
+    let Ok((group, ..)) = node.groups.share_group(id) else { return };
+    if matches!(share_group_config(&node.config, &node.image(), id).reset, ShareReset::Latest) {
+        return;
+    }
+    for (topic, begun) in group.initialized() {
+        let Some(topic) = node.partitions.topic_by_id(topic) else { continue };
+        let new = (0..topic.slots.len() as i32).filter(|at| !begun.contains(at));
+        for partition in new.filter_map(|at| online(&topic, at)) {
+            let start = partition.log().first_offset().get();
+            let (records, ms) = lookup.lag(&topic, partition, start);
+            stats.unknown += u64::from(ms.is_none());
+            let lag = stats.lags.entry((id.clone(), topic.name.as_str().into())).or_default();
+            lag.add(Lag { records, ms: ms.unwrap_or(0) });
+        }
+    }
 }
 
 fn online(topic: &TopicLogs, partition: i32) -> Option<&Arc<Partition>> {

@@ -36,6 +36,11 @@ pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
             "Records that have reached the limit of deliveries",
             &stats.given_up,
         ),
+        (
+            "klog_share_lost_records",
+            "Records that were deleted before their group finished them",
+            &stats.lost,
+        ),
         ("klog_share_dead_letters", "Dead letters that were stored", &stats.dead_letters),
         ("klog_share_state_writes", "Writes of this broker to share coordinators", &stats.writes),
     ]

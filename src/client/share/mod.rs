@@ -81,6 +81,7 @@ pub struct ShareConsumer {
     /// By broker.
     sessions: BTreeMap<i32, Session>,
     turn: usize,
+    lost: u64,
     lock_duration: Option<Duration>,
 }
 
@@ -107,6 +108,7 @@ impl ShareConsumer {
             assignment,
             sessions: BTreeMap::new(),
             turn: 0,
+            lost: 0,
             lock_duration: None,
         }
     }
@@ -119,6 +121,12 @@ impl ShareConsumer {
     /// How long this member may hold a record; `None` before the first fetch.
     pub fn lock_duration(&self) -> Option<Duration> {
         self.lock_duration
+    }
+
+    /// The number of unfinished offsets that retention or a trim has deleted since the last call. One
+    /// member of the group learns of each loss. Apache Kafka reports none.
+    pub fn take_lost(&mut self) -> u64 {
+        std::mem::take(&mut self.lost)
     }
 
     /// Commits, and then waits up to `wait` for records. If this future is dropped, records may stay

@@ -76,6 +76,9 @@ impl ShareConsumer {
                     failure = Some(error);
                     continue;
                 }
+                if let Some(lost) = data.unknown_tags.klog().and_then(|it| it.first_chunk()) {
+                    self.lost = self.lost.saturating_add(u64::from_be_bytes(*lost));
+                }
                 let (held, gaps) = acquired_records((name, id.0, broker), data)?;
                 records.extend(held);
                 let session = self.sessions.entry(broker).or_default();
@@ -117,6 +120,7 @@ impl ShareConsumer {
             max_bytes: MAX_BYTES,
             max_records,
             batch_size: max_records,
+            unknown_tags: UnknownTags::klog_flag(true),
             share_acquire_mode: self.config.is_limit_exact.into(),
             topics: group_by_topic(added)
                 .into_iter()

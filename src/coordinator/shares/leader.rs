@@ -12,10 +12,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use bytestring::ByteString;
 use parking_lot::Mutex;
 
+use super::losses::RecentLosses;
 use super::partition::SharePartition;
 use super::read::led;
 use super::state_client::StateClient;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_config::ShareGroupConfig;
 use klog_meta::{Image, NewTopic, share_group_config};
 use klog_os::steady_ms;
@@ -36,6 +37,7 @@ pub struct ShareStats {
     pub acknowledged: [AtomicU64; 5],
     pub expired_locks: AtomicU64,
     pub given_up: AtomicU64,
+    pub lost: AtomicU64,
     pub dead_letters: AtomicU64,
     pub writes: AtomicU64,
 }
@@ -48,6 +50,7 @@ pub(super) struct Context {
     pub create_topic: TopicCreator,
     pub states: Arc<StateClient>,
     pub stats: ShareStats,
+    pub losses: RecentLosses,
 }
 
 struct Session {
@@ -102,12 +105,18 @@ impl std::fmt::Debug for ShareLeader {
 
 impl ShareLeader {
     pub fn new(states: Arc<StateClient>, create_topic: TopicCreator) -> ShareLeader {
-        let context = Arc::new(Context { create_topic, states, stats: ShareStats::default() });
+        let (stats, losses) = (ShareStats::default(), RecentLosses::default());
+        let context = Arc::new(Context { create_topic, states, stats, losses });
         ShareLeader { context, groups: Mutex::default() }
     }
 
     pub fn stats(&self) -> &ShareStats {
         &self.context.stats
+    }
+
+    /// The groups and topics that have lost unfinished records within the last hour, with their number.
+    pub fn recent_losses(&self) -> Vec<(ByteString, TopicName, u64)> {
+        self.context.losses.list()
     }
 
     /// The number of sessions, and of the records that their members hold.

@@ -5,6 +5,7 @@
 
 mod dead_letters;
 mod leader;
+mod losses;
 mod outdated;
 mod partition;
 mod read;

@@ -44,6 +44,8 @@ pub(super) struct State {
     pub confirmed: (i64, i64),
     /// Comparisons with the stored state that must end before the next delivery.
     pub comparisons: u32,
+    /// See [`SharePartition::take_lost`].
+    pub lost: u64,
     record_bytes: usize,
     pub parked: ParkedFetches,
 }
@@ -68,6 +70,8 @@ pub struct SharePartition {
 pub struct Fetched {
     pub records: Bytes,
     pub acquired: Vec<Acquired>,
+    /// For a member that asks: see [`SharePartition::take_lost`].
+    pub lost: u64,
 }
 
 fn rules(config: &ShareGroupConfig) -> DeliveryRules {
@@ -98,6 +102,7 @@ impl SharePartition {
             is_archiving: false,
             confirmed: (-1, steady_ms()),
             comparisons: 0,
+            lost: 0,
             record_bytes: RECORD_BYTES,
             parked: ParkedFetches::default(),
         });
@@ -361,7 +366,8 @@ impl SharePartition {
         };
         let delivery = state.delivery.as_mut()?;
         if delivery.start() < start.get() {
-            delivery.skip_to(start.get());
+            let lost = delivery.skip_to(start.get());
+            self.report_loss(state, lost as u64);
             self.changed(state);
         }
         let next = state.delivery.as_ref()?.next_offset(steady_ms());
@@ -415,7 +421,10 @@ impl SharePartition {
         let count = usize::try_from(last.last + 1 - batches.all[0].first).unwrap_or(1).max(1);
         state.record_bytes = batches.bytes.len().div_ceil(count);
         self.changed(state);
-        (!acquired.is_empty() || !has_moved)
-            .then(|| Fetched { records: batches.with(&acquired), acquired })
+        (!acquired.is_empty() || !has_moved).then(|| Fetched {
+            records: batches.with(&acquired),
+            acquired,
+            lost: 0,
+        })
     }
 }

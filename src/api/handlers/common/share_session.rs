@@ -13,7 +13,7 @@ use klog_net::ListenerName;
 use klog_node::Call;
 use klog_node::Node;
 use klog_node::leader_hints::LeaderHints;
-use klog_share::ack_ranges;
+use klog_share::{AckType, ack_ranges};
 use klog_wire::Request;
 
 /// The session epoch of a member's last request.
@@ -71,7 +71,11 @@ impl MemberCall {
         batches: impl Iterator<Item = (i64, i64, &'a [i8])>,
         is_renewal: bool,
     ) -> Storing {
-        let acks = ack_ranges(batches, is_renewal && self.session.config.may_renew);
+        let acks = ack_ranges(batches, is_renewal).and_then(|acks| {
+            let is_allowed =
+                self.session.config.may_renew || acks.iter().all(|it| it.kind != AckType::Renew);
+            is_allowed.then_some(acks).ok_or(ErrorCode::InvalidRecordState)
+        });
         match acks.and_then(|acks| self.partition(id)?.acknowledge(&self.session.member, &acks)) {
             Ok(stored) => Box::pin(stored),
             Err(code) => Box::pin(std::future::ready(Err(code))),

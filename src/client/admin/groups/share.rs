@@ -7,12 +7,14 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
+use crate::handle::Purpose;
 use crate::{Isolation, OffsetSpec};
 use klog_base::{ErrorCode, Order as _, TopicName, group_by_topic};
 use klog_net::RequestConnection;
+use klog_wire::describe_log_dirs::DescribeLogDirsRequest;
 use klog_wire::share_group_describe::{DescribedGroup, Member, ShareGroupDescribeRequest};
 use klog_wire::{
-    Request, alter_share_group_offsets as alter, delete_share_group_offsets as delete,
+    Request, UnknownTags, alter_share_group_offsets as alter, delete_share_group_offsets as delete,
     describe_share_group_offsets as describe,
 };
 
@@ -79,6 +81,31 @@ impl Admin {
             }));
         }
         Ok(offsets)
+    }
+
+    /// The share groups and topics whose unfinished records a broker has deleted within the last
+    /// hour, with the number of offsets. Apache Kafka reports none.
+    ///
+    /// # Errors
+    /// If the broker does not answer, or the user may not describe the cluster.
+    pub async fn share_losses(
+        &self,
+        broker: i32,
+    ) -> Result<Vec<(String, TopicName, i64)>, ClientError> {
+        let request = DescribeLogDirsRequest {
+            topics: Some(Vec::new()),
+            unknown_tags: UnknownTags::klog_flag(true),
+        };
+        let connection = self.client.broker(broker, Purpose::General).await?;
+        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        ClientError::check(response.error_code, None, || format!("broker {broker}"))?;
+        let loss = |entry: &[u8]| {
+            let (records, names) = str::from_utf8(entry).ok()?.split_once(' ')?;
+            let (topic, group) = names.split_once(' ')?;
+            Some((group.to_owned(), TopicName::new(topic).ok()?, records.parse().ok()?))
+        };
+        let entries = response.unknown_tags.klog_detail().map_or(&[][..], |it| it);
+        Ok(entries.split(|byte| *byte == 0xff).filter_map(loss).collect())
     }
 
     /// Sets the start offsets of a share group without members, and creates the group if necessary.
