@@ -284,6 +284,11 @@ impl Decoder {
         Ok(Some(Origin::Registry(id)))
     }
 
+    /// The reason why the registry serves no schemas.
+    pub fn outage(&self) -> Option<&str> {
+        self.outage.as_ref().map(|(cause, _)| cause.as_str())
+    }
+
     /// # Errors
     /// If a record was not decoded.
     pub fn finish(&self) -> anyhow::Result<()> {

@@ -54,7 +54,7 @@ pub struct Args {
     /// Run a shell command for each record, with the value on stdin
     ///
     /// Exit code 0 accepts the record, 75 or a signal releases it for another attempt, and any other
-    /// code rejects it. If the shell cannot run the command, klog gives the record back and exits. The
+    /// code rejects it. If the shell cannot run the command, the record stays in the queue. The
     /// command gets KLOG_TOPIC, KLOG_PARTITION, KLOG_OFFSET, KLOG_DELIVERIES, KLOG_KEY and
     /// KLOG_HEADER_<NAME>.
     #[arg(long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema"])]

@@ -135,6 +135,7 @@ impl GroupReader {
         match polled {
             GroupEvent::Records(records) => {
                 printer.prepare(&records).await;
+                printer.check_registry()?;
                 let is_complete = self.print(&records, printer)?;
                 printer.flush()?;
                 self.open.find_future_ends().await?;

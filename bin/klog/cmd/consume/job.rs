@@ -1,15 +1,22 @@
 //! Runs the command of `--exec` for one record, in a process group that never outlives klog.
 
 use std::ffi::OsStr;
+use std::io::PipeReader;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::process::ExitStatusExt as _;
+use std::path::Path;
 use std::process::{ExitStatus, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use bytes::Bytes;
 use klog_client::ShareRecord;
+use rustix::io::ioctl_fionread;
 use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
 use tokio::io::AsyncWriteExt as _;
+use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -21,6 +28,9 @@ const GUARD: &str = "trap '' TERM INT HUP; read -r _ || kill -KILL 0";
 const GRACE: Duration = Duration::from_millis(1800);
 /// Keys and headers may fill so much of the environment. Linux allows 128 KiB for one variable.
 const ENVIRONMENT_BYTES: usize = 64 << 10;
+/// These report a missing script with an exit code that a script may have too.
+const INTERPRETERS: [&str; 9] =
+    ["sh", "bash", "dash", "zsh", "python", "perl", "ruby", "node", "php"];
 /// `EX_TEMPFAIL`.
 const TRY_AGAIN: i32 = 75;
 
@@ -30,6 +40,8 @@ pub enum Ending {
     Succeeded,
     TriesAgain,
     Failed(ExitStatus),
+    /// Failed without reading a byte of the value, as a command does that cannot start.
+    FailedUnread(ExitStatus),
     /// By this signal.
     Killed(i32),
     TimedOut,
@@ -58,6 +70,34 @@ pub struct Job {
     guard: Child,
     group: Pid,
     shell: Child,
+    /// `None` for an empty value.
+    input: Option<JobInput>,
+}
+
+/// The pipe with the value.
+struct JobInput {
+    reader: PipeReader,
+    written: Arc<AtomicU64>,
+}
+
+impl JobInput {
+    fn feed(mut value: Bytes) -> std::io::Result<JobInput> {
+        let (reader, writer) = std::io::pipe()?;
+        let mut writer = pipe::Sender::from_owned_fd(writer.into())?;
+        let input = JobInput { reader, written: Arc::default() };
+        let written = input.written.clone();
+        tokio::spawn(async move {
+            // The command need not read its input.
+            while let Ok(bytes @ 1..) = writer.write_buf(&mut value).await {
+                written.fetch_add(bytes as u64, SeqCst);
+            }
+        });
+        Ok(input)
+    }
+
+    fn is_unread(&self) -> bool {
+        ioctl_fionread(&self.reader).is_ok_and(|unread| unread >= self.written.load(SeqCst))
+    }
 }
 
 impl Job {
@@ -83,19 +123,16 @@ impl Job {
         let guard = guard.process_group(0).spawn().context("cannot start sh")?;
         let group = guard.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
         let group = group.context("sh has ended at once")?;
+        let value = held.record.value.clone().unwrap_or_default();
+        let input = JobInput::feed(value.clone()).context("cannot create a pipe")?;
         let mut shell = Command::new("sh");
         shell
             .args(["-c", command])
-            .stdin(Stdio::piped())
+            .stdin(input.reader.try_clone().context("cannot create a pipe")?)
             .process_group(group.as_raw_nonzero().get());
         describe(&mut shell, held);
-        let mut shell = shell.spawn().context("cannot start sh")?;
-        if let Some(mut stdin) = shell.stdin.take() {
-            let value = held.record.value.clone().unwrap_or_default();
-            // The command need not read its input.
-            tokio::spawn(async move { drop(stdin.write_all(&value).await) });
-        }
-        Ok(Job { guard, group, shell })
+        let shell = shell.spawn().context("cannot start sh")?;
+        Ok(Job { guard, group, shell, input: (!value.is_empty()).then_some(input) })
     }
 
     /// Waits for the job. Ends it after `limit`, or soon after `stop`.
@@ -104,7 +141,11 @@ impl Job {
             biased;
             Ok(status) = self.shell.wait() => {
                 self.dismiss_guard().await;
-                return Ending::of(status);
+                let is_unread = self.input.as_ref().is_some_and(JobInput::is_unread);
+                return match Ending::of(status) {
+                    Ending::Failed(status) if is_unread => Ending::FailedUnread(status),
+                    ending => ending,
+                };
             }
             () = sleep(limit.unwrap_or_default()), if limit.is_some() => Ending::TimedOut,
             () = async { stop.cancelled().await; sleep(GRACE).await } => Ending::Stopped,
@@ -131,6 +172,22 @@ impl Job {
         }
         drop(self.guard.wait().await);
     }
+}
+
+/// The script of a command such as `python3 job.py`, if the file does not exist.
+pub fn missing_script(command: &str) -> Option<&str> {
+    let words = command.trim_start().lines().next()?.split_whitespace();
+    let mut words = words.skip_while(|word| *word == "exec");
+    let (program, script) = (words.next()?.rsplit('/').next()?, words.next()?);
+    let program = program.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.');
+    let is_literal = script.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it));
+    // node adds a missing extension.
+    let is_file = is_literal && !script.starts_with('-') && Path::new(script).extension().is_some();
+    // Some shells also search the PATH.
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let mut folders = std::env::split_paths(&path).chain([".".into()]);
+    (INTERPRETERS.contains(&program) && is_file && !folders.any(|it| it.join(script).exists()))
+        .then_some(script)
 }
 
 /// Sets the variables of a record. A key or header that no variable can hold is left out.

@@ -5,12 +5,15 @@ mod filter;
 mod group_reader;
 mod job;
 mod open_ranges;
+mod outlet;
 mod partition_reader;
 mod print;
 mod range;
 mod share_group;
+mod share_member;
 mod share_reader;
 mod topics;
+mod worker;
 
 use std::time::Duration;
 

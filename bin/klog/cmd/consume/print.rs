@@ -86,6 +86,20 @@ impl Printer {
         }
     }
 
+    /// Follows [`Self::prepare`] in a group, which would not get undecoded records again.
+    ///
+    /// # Errors
+    /// If the registry has failed.
+    pub fn check_registry(&self) -> anyhow::Result<()> {
+        let Some(cause) = self.decoder.as_ref().and_then(Decoder::outage) else { return Ok(()) };
+        let error = anyhow::anyhow!("cannot decode the next records: {cause}");
+        Err(advise(error, "the group has not consumed them; the same command continues there"))
+    }
+
+    pub fn prints_tables(&self) -> bool {
+        matches!(self.style, Style::Table(_))
+    }
+
     /// Whether the printer has reached `max_records`.
     pub fn is_full(&self) -> bool {
         self.left == 0

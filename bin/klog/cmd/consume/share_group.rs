@@ -86,6 +86,30 @@ impl ShareGroup {
         }
     }
 
+    pub fn has_dead_letters(&self) -> bool {
+        self.configs.as_ref().and_then(QueueConfigs::dead_letter_topic).is_some()
+    }
+
+    /// # Errors
+    /// If the group cannot store its dead letters now.
+    pub async fn check_dead_letters(&self) -> anyhow::Result<()> {
+        let Ok(configs) = QueueConfigs::read(&self.admin, &self.id).await else { return Ok(()) };
+        let Some(fault) = configs.dead_letter_fault(&self.admin).await else { return Ok(()) };
+        let error = anyhow::anyhow!("group {} has unfinished records, and {fault}", self.id);
+        Err(advise(error, format!("`klog {}` corrects this", fault.remedy())))
+    }
+
+    /// Whether a record that is given back keeps its attempt. Apache Kafka counts one.
+    pub async fn takes_records_back(&self) -> bool {
+        let Ok(cluster) = self.admin.describe_cluster().await else { return false };
+        for broker in cluster.brokers {
+            if !matches!(self.admin.klog_version(broker.id).await, Ok(Some(_))) {
+                return false;
+            }
+        }
+        true
+    }
+
     /// Whether the group has finished all records of the topics.
     ///
     /// # Errors

@@ -1,0 +1,56 @@
+//! Examines stdout and stderr: a queue must not lose records to an output that takes no more.
+
+use std::io::{IsTerminal as _, stderr, stdout};
+use std::os::fd::{AsFd as _, BorrowedFd};
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::fs::{FileType, fstat, fstatvfs};
+use rustix::process::{Resource, getrlimit};
+
+/// File systems refuse writes a little before their last block.
+const LEAST_ROOM: u64 = 256 << 10;
+
+pub fn is_pipe() -> bool {
+    fstat(stdout()).is_ok_and(|it| FileType::from_raw_mode(it.st_mode) == FileType::Fifo)
+}
+
+/// Whether the reader of the pipe has taken all that was written.
+pub fn is_drained() -> bool {
+    !matches!(rustix::io::ioctl_fionread(stdout()), Ok(1..))
+}
+
+pub fn is_stdout_closed() -> bool {
+    has_no_reader(stdout().as_fd())
+}
+
+/// Whether the reader of stdout or stderr has gone. Every job that writes there would fail.
+pub fn is_closed() -> bool {
+    is_stdout_closed() || has_no_reader(stderr().as_fd())
+}
+
+/// Whether stdout or stderr is a file without room.
+pub fn is_full() -> bool {
+    has_no_room(stdout().as_fd()) || has_no_room(stderr().as_fd())
+}
+
+fn has_no_reader(file: BorrowedFd<'_>) -> bool {
+    let mut files = [PollFd::from_borrowed_fd(file, PollFlags::empty())];
+    poll(&mut files, Some(&Timespec::default())).is_ok()
+        && files[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
+}
+
+fn has_no_room(file: BorrowedFd<'_>) -> bool {
+    let Ok(stat) = fstat(file) else { return false };
+    match FileType::from_raw_mode(stat.st_mode) {
+        FileType::CharacterDevice if !file.is_terminal() => {
+            rustix::io::write(file, &[]) == Err(rustix::io::Errno::NOSPC)
+        }
+        FileType::RegularFile => {
+            // Some file systems report no size.
+            let disk = fstatvfs(file).ok().filter(|it| it.f_blocks > 0);
+            disk.is_some_and(|it| it.f_bavail.saturating_mul(it.f_frsize) < LEAST_ROOM)
+                || getrlimit(Resource::Fsize).current.is_some_and(|it| stat.st_size as u64 >= it)
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,199 @@
+//! Holds the records that a share group has given to klog, and counts their outcomes.
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use anyhow::anyhow;
+use klog_client::{
+    Acknowledgement, Admin, Client, ConsumeError, ShareConfig, ShareConsumer, ShareRecord,
+};
+use klog_survey::queues::QueueConfigs;
+
+use super::args::Args;
+use super::share_group::{ShareGroup, refused};
+use crate::connect::explain;
+use crate::exit::advise;
+use crate::output::{count, note};
+
+/// klog looks for signals and for the end of the queue this often.
+pub const POLL: Duration = Duration::from_millis(250);
+/// With -e, klog looks for the cause after this time without a record.
+const STALL: Duration = Duration::from_secs(3);
+/// Kafka's default of `share.delivery.count.limit`.
+const DELIVERY_LIMIT: u16 = 5;
+
+pub struct ShareMember {
+    pub group: ShareGroup,
+    consumer: ShareConsumer,
+    /// The records that -n still allows.
+    pub left: u64,
+    stops_when_done: bool,
+    /// The records without an acknowledgement.
+    held: VecDeque<ShareRecord>,
+    has_begun: bool,
+    renewed: Instant,
+    idle_since: Option<Instant>,
+    tally: Tally,
+}
+
+#[derive(Default)]
+struct Tally {
+    accepted: u64,
+    rejected: u64,
+    released: u64,
+    given_up: u64,
+    /// Deleted while this member worked.
+    lost: u64,
+}
+
+impl ShareMember {
+    pub async fn join(args: &Args, client: &Client, group: &str) -> anyhow::Result<ShareMember> {
+        let group = ShareGroup::prepare(Admin::new(client), group, args).await?;
+        let mut config = ShareConfig::default();
+        config.is_limit_exact = args.exec.is_some() || args.max_messages.is_some();
+        Ok(ShareMember {
+            consumer: ShareConsumer::subscribe(client, &group.id, &group.topics, config),
+            group,
+            left: args.max_messages.unwrap_or(u64::MAX),
+            stops_when_done: args.end,
+            held: VecDeque::new(),
+            has_begun: false,
+            renewed: Instant::now(),
+            idle_since: None,
+            tally: Tally::default(),
+        })
+    }
+
+    /// Takes up to `most` records. `None` at the end of the queue.
+    pub async fn take(
+        &mut self,
+        most: usize,
+        wait: Duration,
+    ) -> anyhow::Result<Option<Vec<ShareRecord>>> {
+        let left = usize::try_from(self.left).unwrap_or(usize::MAX);
+        self.consumer.set_max_records(most.min(left));
+        let mut records = self.consumer.poll(wait).await.map_err(|error| match error {
+            ConsumeError::Client(error) => refused(&self.group.id, error),
+            other => other.into(),
+        })?;
+        if let lost @ 1.. = self.consumer.take_lost() {
+            let (id, records) = (&self.group.id, count(lost, "record"));
+            tracing::warn!("group {id} has lost up to {records} to retention or a trim");
+            if self.has_begun {
+                self.tally.lost = self.tally.lost.saturating_add(lost);
+            }
+        }
+        if self.held.is_empty() {
+            self.renewed = Instant::now();
+        }
+        self.held.extend(records.iter().cloned());
+        if !self.held.is_empty() {
+            (self.has_begun, self.idle_since) = (true, None);
+        } else if self.stops_when_done && self.is_done().await? {
+            return Ok(None);
+        }
+        records.truncate(left);
+        self.left -= records.len() as u64;
+        Ok(Some(records))
+    }
+
+    async fn is_done(&mut self) -> anyhow::Result<bool> {
+        let is_done = self.group.is_done().await?;
+        let has_fetched = self.consumer.lock_duration().is_some();
+        if !is_done
+            && has_fetched
+            && self.idle_since.get_or_insert_with(Instant::now).elapsed() >= STALL
+        {
+            self.idle_since = None;
+            self.group.check_dead_letters().await?;
+        }
+        Ok(is_done)
+    }
+
+    /// Accepts the records that were taken first, with the next commit.
+    pub fn accept_first(&mut self, records: usize) {
+        for record in self.held.drain(..records) {
+            self.consumer.acknowledge(&record, Acknowledgement::Accept);
+        }
+    }
+
+    /// Stores and counts the outcome of a record.
+    pub async fn settle(&mut self, record: &ShareRecord, outcome: Acknowledgement) {
+        self.held.retain(|it| it != record);
+        self.consumer.acknowledge(record, outcome);
+        let is_stored = self.commit().await;
+        match outcome {
+            Acknowledgement::Accept if is_stored => self.tally.accepted += 1,
+            Acknowledgement::Reject if is_stored => self.tally.rejected += 1,
+            _ => self.tally.release(&self.group, record, true),
+        }
+    }
+
+    /// Renews the locks of all held records, once a third of their time has passed.
+    pub async fn keep_locks(&mut self) {
+        if self.renewed.elapsed() >= self.consumer.lock_duration().unwrap_or(POLL) / 3 {
+            self.renewed = Instant::now();
+            // A refused renewal must not fail other acknowledgements.
+            self.commit().await;
+            self.held.iter().for_each(|it| self.consumer.acknowledge(it, Acknowledgement::Renew));
+            self.commit().await;
+        }
+    }
+
+    /// Returns whether the brokers have stored the acknowledgements.
+    pub async fn commit(&mut self) -> bool {
+        let committed = self.consumer.commit().await;
+        if let Err(error) = &committed {
+            tracing::warn!("cannot acknowledge records, so they may come again: {error}");
+        }
+        committed.is_ok()
+    }
+
+    /// Gives the held records back, and leaves the group.
+    ///
+    /// # Errors
+    /// If records were dropped, or remain unfinished despite their verdict.
+    pub async fn leave(self, prints_tally: bool) -> anyhow::Result<()> {
+        let ShareMember { group, consumer, held, mut tally, .. } = self;
+        let closed = consumer.give_back().await;
+        for record in &held {
+            tally.release(&group, record, !matches!(closed, Ok(true)));
+        }
+        let Tally { accepted, rejected, released, given_up, lost } = tally;
+        if prints_tally {
+            note(format!(
+                "{accepted} accepted, {rejected} rejected, {released} released, {given_up} given up"
+            ));
+        }
+        closed.map_err(explain)?;
+        if lost > 0 {
+            let error = anyhow!("the group has lost up to {}", count(lost, "record"));
+            return Err(advise(error, "add workers, or lengthen the topic's retention"));
+        }
+        let error = match (accepted, rejected, given_up) {
+            (_, 0, 0) => return Ok(()),
+            _ if group.has_dead_letters() => return group.check_dead_letters().await,
+            (_, _, 1..) => anyhow!("the group has given up {}", count(given_up, "record")),
+            (0, ..) => anyhow!("the command has rejected every record"),
+            _ => return Ok(()),
+        };
+        let hint = "errors.deadletterqueue.topic.name keeps such records; `klog groups reset` reads them again";
+        Err(advise(error, hint))
+    }
+}
+
+impl Tally {
+    fn release(&mut self, group: &ShareGroup, record: &ShareRecord, counts: bool) {
+        let limit = group.configs.as_ref().and_then(QueueConfigs::delivery_limit);
+        if counts && record.deliveries >= limit.unwrap_or(DELIVERY_LIMIT) {
+            tracing::warn!("{} is given up after {} attempts", place(record), record.deliveries);
+            self.given_up += 1;
+        } else {
+            self.released += 1;
+        }
+    }
+}
+
+pub fn place(ShareRecord { record, .. }: &ShareRecord) -> String {
+    format!("{}[{}] offset {}", record.topic, record.partition, record.offset)
+}
