@@ -84,6 +84,11 @@ pub async fn admin(common: &Common) -> anyhow::Result<Admin> {
     Ok(Admin::new(&client(&common.client).await?))
 }
 
+/// Whether a person can answer a question.
+pub fn can_ask() -> bool {
+    std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+}
+
 impl Destroy {
     /// Asks for confirmation, unless --yes was given. `action` is for example `delete topic
     /// events`.
@@ -94,7 +99,7 @@ impl Destroy {
         if self.yes {
             return Ok(());
         }
-        if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
+        if !can_ask() {
             let error = usage(format!("no terminal to ask on: {action}?"));
             return Err(advise(error, "--yes confirms this; --dry-run only shows the changes"));
         }

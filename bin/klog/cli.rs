@@ -79,11 +79,8 @@ enum Command {
 impl Command {
     /// Whether the output may be long or endless, so that a reader ends the command by leaving.
     fn streams(&self) -> bool {
-        use Command::{Consume, DumpSegment, PerfTest, Produce, Simulate, Top};
-        matches!(
-            self,
-            Consume(_) | DumpSegment(_) | PerfTest(_) | Produce(_) | Simulate(_) | Top(_)
-        )
+        use Command::{Consume, DumpSegment, Simulate, Top};
+        matches!(self, Consume(_) | DumpSegment(_) | Simulate(_) | Top(_))
     }
 }
 

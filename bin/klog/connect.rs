@@ -440,7 +440,7 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
             "`klog topics configs TOPIC --all` and `klog groups configs GROUP --all` list all configs",
         ),
         ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend => {
-            Some("`klog topics describe --under-replicated` shows the missing replicas")
+            Some("`klog cluster` shows the missing replicas")
         }
         ErrorCode::KafkaStorageError => Some(
             "a disk is full or has failed, or a file is damaged; the broker's log names the cause",

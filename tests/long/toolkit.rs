@@ -65,7 +65,7 @@ fn picture_of_top_shows_topics_under_load() {
     });
     let mut screen = Screen::start(&user.command("top"), 100, 10);
     let bars = |line: &String| line.chars().filter(|c| ('▁'..='█').contains(c)).count();
-    screen.until("all have a trend", |lines| lines[3..7].iter().all(|it| bars(it) >= 16));
+    screen.until("all have a trend", |lines| lines[3..7].iter().all(|it| bars(it) >= 9));
     let rows = screen.lines().into_iter().enumerate().map(|(at, line)| {
         let text = line.replace('&', "&amp;").replace('<', "&lt;");
         format!("<text x='10' y='{}' xml:space='preserve'>{text}</text>\n", 22 + 18 * at)

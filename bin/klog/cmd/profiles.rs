@@ -22,16 +22,17 @@ use crate::logging::LogArgs;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
 use crate::{admin_args, profile, values};
 
-/// List, create, show and check the profiles that --profile names
+/// List, create and show the profiles that --profile names
 ///
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
+/// `klog doctor --profile NAME` tries one.
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
     disable_help_subcommand = true,
     after_long_help = "Examples:
   klog profiles list
-  klog profiles check prod"
+  klog profiles show prod"
 )]
 pub struct Args {
     #[command(subcommand)]
@@ -78,9 +79,12 @@ enum Command {
     /// Connect and log in with profiles
     ///
     /// The exit code is 1 if one of them does not work.
-    #[command(after_long_help = "Examples:
+    #[command(
+        hide = true,
+        after_long_help = "Examples:
   klog profiles check
-  klog profiles check prod --timeout 30s")]
+  klog profiles check prod --timeout 30s"
+    )]
     Check {
         /// The profiles [default: all]
         #[arg(value_name = "NAME", value_parser = values::file_stem)]
@@ -138,7 +142,7 @@ fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
         next.persist_noclobber(&file).map_err(|refused| refused.error)
     };
     write().with_context(|| format!("cannot create {}", file.display()))?;
-    note(format!("saved {}; `klog profiles check {}` tries it", file.display(), quoted(name)));
+    note(format!("saved {}; `klog doctor --profile {}` tries it", file.display(), quoted(name)));
     Ok(())
 }
 
@@ -231,7 +235,7 @@ fn list(format: ListFormat) -> anyhow::Result<()> {
     }
     rows.finish_or(no_profiles)?;
     if let Some(name) = invalid {
-        note(format!("`klog profiles check {}` says why the profile is not valid", quoted(name)));
+        note(format!("`klog doctor --profile {}` says why the profile is not valid", quoted(name)));
     }
     Ok(())
 }

@@ -181,9 +181,11 @@ impl SecuredNode {
 
         let topics = eve.run("top --once --timeout 60s --interval 100ms --format json");
         topics.has(0, &["need the right describe on cluster"]);
+        let last = topics.json()[0]["last_timestamp"].as_i64().expect("the topic has records");
         let wanted = json!({
             "topic": "fine", "partitions": 1, "records_per_second": 0, "bytes_per_second": null,
             "size_bytes": null, "under_replicated": 0, "offline": 0,
+            "last_timestamp": last, "groups": [],
         });
         assert_eq!(topics.json(), [wanted]);
         let groups =

@@ -3,12 +3,13 @@
 use anyhow::Context as _;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use klog_config::{BrokerConfig, nearest};
+use klog_survey::settings;
 use serde::Serialize;
 
-use crate::admin_args::{Change, Common, admin};
+use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise, usage};
-use crate::output::{ListFormat, Outcome, Row, Rows, message, or_dash};
+use crate::output::{ListFormat, Outcome, Row, Rows, message, note, or_dash};
 use crate::values;
 
 /// Show the configs of the nodes; change them while they run
@@ -37,6 +38,9 @@ pub struct Args {
     /// Remove a config that was set at run time; may be given more than once
     #[arg(long, value_name = "KEY")]
     unset: Vec<String>,
+    /// Do not ask on a terminal before a change that deletes records
+    #[arg(short, long, display_order = 601)]
+    yes: bool,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -90,7 +94,30 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     if changes.is_empty() {
         return list(&admin, args.node, args.all, args.common.format).await;
     }
+    confirm(&admin, &args, &changes).await?;
     change(&admin, args.node, &changes, args.change.dry_run, args.common.format).await
+}
+
+/// Names the changes that delete records, and asks on a terminal.
+async fn confirm(
+    admin: &Admin,
+    args: &Args,
+    changes: &[(String, Option<String>)],
+) -> anyhow::Result<()> {
+    let found = settings::configs(admin, [ConfigResource::Broker(args.node)].into_iter()).await;
+    let configs = found.into_values().flatten().next().unwrap_or_default();
+    let mut risky = Vec::new();
+    for (key, to) in changes {
+        if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref()) {
+            note(format!("the change of {key} {loss}"));
+            risky.push(key.as_str());
+        }
+    }
+    if risky.is_empty() || args.change.dry_run || !can_ask() {
+        return Ok(());
+    }
+    let consent = Destroy { change: args.change.clone(), yes: args.yes };
+    consent.confirm(&format!("change {}", risky.join(", "))).await
 }
 
 /// Brokers accept any name, because plugins have configs of their own.

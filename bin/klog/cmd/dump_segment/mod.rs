@@ -24,6 +24,7 @@ use klog_os::Os;
 use file_listing::FileListing;
 
 use crate::logging::{self, LogArgs};
+use crate::output::Stdout;
 use crate::signals::interruptible;
 
 pub use args::Args;
@@ -31,6 +32,9 @@ pub use args::Args;
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     logging::start(log);
     args.check()?;
+    if args.mode.verify || args.mode.repair {
+        Stdout::outlive_reader();
+    }
     let log = log.clone();
     // Interrupting is safe at any moment, even during a repair.
     interruptible(move || dump(&args, &log))

@@ -22,6 +22,9 @@ pub struct Args {
     /// Reconciling. Both: Empty, Stable, Dead.
     #[arg(long, value_name = "S[,…]", value_delimiter = ',', value_parser = state)]
     state: Vec<GroupState>,
+    /// Only groups of these types, separated by commas
+    #[arg(long = "type", value_name = "T[,…]", value_delimiter = ',', ignore_case = true, value_parser = ["classic", "consumer", "share", "streams"])]
+    types: Vec<String>,
     /// Also show how many records each group has yet to read
     #[arg(long)]
     lag: bool,
@@ -83,7 +86,12 @@ impl Row for GroupWithLag {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
+    let mut listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
+    listed.retain(|group| {
+        // Brokers that name no type have only classic groups.
+        let kind = group.kind.as_ref().unwrap_or(&GroupType::Classic).as_str();
+        args.types.is_empty() || args.types.iter().any(|it| it.eq_ignore_ascii_case(kind))
+    });
     let kinds = listed.iter().map(|group| (group.group.as_str(), group.kind.as_ref()));
     let known = Vec::from_iter(kinds.filter(|(_, kind)| kind.is_none_or(is_described)));
     let names = Vec::from_iter(known.iter().map(|(name, _)| (*name).to_owned()));
@@ -98,6 +106,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         listed_group(group, described)
     });
     let answer = || match args.state.is_empty() {
+        _ if !args.types.is_empty() => "no such group: `klog groups list` shows all".to_owned(),
         true => "no groups yet: `klog consume TOPIC -g GROUP` creates one".to_owned(),
         false => "no group is in this state: `klog groups list` shows all".to_owned(),
     };

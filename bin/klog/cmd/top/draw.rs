@@ -124,7 +124,12 @@ impl Screen<'_> {
             Page::Group(_) => Some("the group has no committed offsets"),
             Page::Tail(..) => Some("waiting for records"),
         };
-        let (text, style) = match (&wrong, remark.or(self.figures.remark.as_deref())) {
+        let activity = match &view.cursor.page {
+            Page::Topic(name) => self.figures.topic(name).and_then(|(row, _)| row.activity()),
+            _ => None,
+        };
+        let remark = remark.or(activity.as_deref()).or(self.figures.remark.as_deref());
+        let (text, style) = match (&wrong, remark) {
             (Some(wrong), _) => (wrong.as_str(), self.colour(Color::Red).bold()),
             (None, remark) => (remark.unwrap_or_default(), self.colour(Color::Yellow)),
         };
@@ -171,7 +176,8 @@ struct Column {
 impl Column {
     fn cell(&self, text: &str) -> Line<'static> {
         let alignment = if self.is_number { Alignment::Right } else { Alignment::Left };
-        Line::from(shortened(text, self.width)).alignment(alignment)
+        let cut = if matches!(self.name, "topic" | "group") { without_middle } else { shortened };
+        Line::from(cut(text, self.width)).alignment(alignment)
     }
 
     /// Numbers are never cut.
@@ -221,6 +227,16 @@ fn fitted(sheet: &Sheet, width: usize) -> (Vec<Column>, usize) {
     }
     let left = width.saturating_sub(total(&columns, |it| it.width) + GAP);
     (columns, if left >= LEAST_TREND { left.min(HISTORY) } else { 0 })
+}
+
+/// Cuts a name that is too wide in its middle: long names often share their beginning.
+fn without_middle(name: &str, width: usize) -> String {
+    if name.width() <= width {
+        return name.to_owned();
+    }
+    let ends = name.char_indices().rev().map(|(at, _)| &name[at..]);
+    let end = ends.take_while(|end| end.width() <= width / 2).last().unwrap_or_default();
+    shortened(name, width - end.width()) + end
 }
 
 /// Ends a text that is too wide with an ellipsis.

@@ -12,6 +12,7 @@ use klog_survey::partitions::Lack;
 use klog_survey::{Controllers, Survey, findings, nodes};
 use tokio::time::Instant;
 
+use super::last_records::LastRecords;
 use super::rows::{GroupRow, NodeTraffic, Progress, Rate, TopicRow};
 use crate::connect::explain;
 
@@ -27,6 +28,9 @@ pub struct Sampler {
     pub client: Client,
     /// See [`Survey::make`].
     pub patient: Client,
+    /// For timestamps, whose search may wait for a bucket.
+    pub searching: Client,
+    pub last_records: Cell<LastRecords>,
     pub within: Duration,
     /// Whether an earlier sample was refused the controllers.
     pub lacks_right: Cell<bool>,
@@ -41,6 +45,7 @@ pub struct Sample {
     pub groups: Vec<Group>,
     /// The brokers that did not list their groups.
     unlisted: Vec<i32>,
+    last_records: LastRecords,
     at: Instant,
 }
 
@@ -59,7 +64,11 @@ impl Sampler {
             offsets::offsets(&admin, &survey, Edge::End)
         );
         let (cluster_id, sizes) = (self.client.cluster_id(), offsets::sizes(&survey));
-        Ok(Sample { survey, cluster_id, ends, sizes, groups, unlisted, at: Instant::now() })
+        let (at, searching) = (Instant::now(), Admin::new(&self.searching));
+        let last_records =
+            self.last_records.take().updated(&searching, &survey, &ends, within).await;
+        self.last_records.set(last_records.clone());
+        Ok(Sample { survey, cluster_id, ends, sizes, groups, unlisted, last_records, at })
     }
 }
 
@@ -85,11 +94,18 @@ impl Figures {
         for row in &lacking {
             lacks.entry(&row.topic).or_default()[usize::from(row.state == Lack::Offline)] += 1;
         }
+        let mut readers: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for group in &sample.groups {
+            for (topic, _) in group.topics() {
+                readers.entry(topic).or_default().push(group.listing.group.clone());
+            }
+        }
         let (mut topics, mut total) = (Vec::new(), Rate::default());
         let mut led: BTreeMap<Option<i32>, Rate> = BTreeMap::new();
         for topic in survey.topics.iter().filter(|topic| !topic.internal) {
             let lacks = lacks.get(topic.name.as_str()).copied().unwrap_or_default();
-            let row = topic_row(topic, lacks, &sample, before);
+            let groups = readers.remove(topic.name.as_str()).unwrap_or_default();
+            let row = topic_row(topic, lacks, groups, &sample, before);
             for (partition, rate) in topic.partitions.iter().zip(&row.rates) {
                 led.entry(partition.leader).or_default().add(*rate);
             }
@@ -166,6 +182,7 @@ fn growth(before: Option<Reading>, now: Option<Reading>) -> Option<f64> {
 fn topic_row(
     topic: &TopicDescription,
     [under_replicated, offline]: [usize; 2],
+    groups: Vec<String>,
     sample: &Sample,
     before: Option<&Figures>,
 ) -> TopicRow {
@@ -201,6 +218,8 @@ fn topic_row(
         size_bytes: known.reduce(i64::saturating_add),
         under_replicated,
         offline,
+        last_timestamp: sample.last_records.of(name),
+        groups,
         rates,
         history: extended(earlier.map(|(_, (row, _))| &row.history), rate.records),
     }

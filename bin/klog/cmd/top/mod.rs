@@ -6,6 +6,7 @@
 mod details;
 mod draw;
 mod figures;
+mod last_records;
 mod live;
 mod rows;
 mod sheet;
@@ -62,7 +63,7 @@ pub struct Args {
 
 #[derive(clap::ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
 pub enum List {
-    /// Records and bytes per second, size, replicas
+    /// Records and bytes per second, size, replicas, last record, readers
     Topics,
     /// Lag, and the time until it is gone
     Groups,
@@ -108,8 +109,16 @@ async fn sampler(args: &Args) -> anyhow::Result<Sampler> {
     // Each sample tries a dead broker again, and would wait for the backoff first.
     let config = ClientConfig { reconnect_backoff_max: config.reconnect_backoff, ..config };
     let client = connect::connect(config.clone(), None).await?;
+    let searching = Client::connect(config.clone()).await.map_err(connect::explain)?;
     let patient = Client::connect(config).await.map_err(connect::explain)?;
-    Ok(Sampler { client, patient, within, lacks_right: false.into() })
+    Ok(Sampler {
+        client,
+        patient,
+        searching,
+        within,
+        lacks_right: false.into(),
+        last_records: Default::default(),
+    })
 }
 
 async fn once(args: &Args, shows_progress: bool) -> anyhow::Result<()> {

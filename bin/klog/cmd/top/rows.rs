@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::sheet::{Cell, Listed, Order};
 use crate::output::{Row, or_dash};
+use crate::values;
 
 /// What is written per second; `None` before the second sample, or without an answer.
 #[derive(Serialize, Clone, Copy, Default, Debug, PartialEq)]
@@ -53,6 +54,9 @@ pub struct TopicRow {
     pub size_bytes: Option<i64>,
     pub under_replicated: usize,
     pub offline: usize,
+    pub last_timestamp: Option<i64>,
+    /// The groups with an offset in the topic.
+    pub groups: Vec<String>,
     /// By partition.
     #[serde(skip)]
     pub rates: Vec<Rate>,
@@ -60,10 +64,26 @@ pub struct TopicRow {
     pub history: Vec<f32>,
 }
 
+impl TopicRow {
+    fn age(&self) -> Cell {
+        let ms = self.last_timestamp.map(|at| values::now().0.saturating_sub(at).max(0));
+        Cell::Seconds(ms.map(|ms| (ms / 1000) as f64))
+    }
+
+    /// The last two columns as a sentence, because a narrow screen lacks them.
+    pub fn activity(&self) -> Option<String> {
+        let last = self.last_timestamp.map(|_| format!("last record {} ago", self.age().shown()));
+        let readers =
+            (!self.groups.is_empty()).then(|| format!("read by {}", self.groups.join(", ")));
+        last.into_iter().chain(readers).reduce(|last, readers| format!("{last}; {readers}"))
+    }
+}
+
 impl Listed for TopicRow {
     const COLUMNS: &'static [&'static str] =
-        &["topic", "partitions", "records/s", "bytes/s", "size", "health"];
-    const WIDE: &'static [&'static str] = &["partitions", "size", "bytes/s"];
+        &["topic", "partitions", "records/s", "bytes/s", "size", "health", "last record", "groups"];
+    const WIDE: &'static [&'static str] =
+        &["groups", "last record", "partitions", "size", "bytes/s"];
     const TREND: Option<&'static str> = Some("trend");
     const ORDER: Order = Order { column: 2, is_descending: true };
 
@@ -80,6 +100,8 @@ impl Listed for TopicRow {
             Cell::Bytes(self.rate.bytes),
             bytes(self.size_bytes),
             Cell::Text(health),
+            self.age(),
+            Cell::Text(if self.groups.is_empty() { "-".to_owned() } else { self.groups.join(",") }),
         ]
     }
 
@@ -232,6 +254,6 @@ macro_rules! printed {
     };
 }
 
-printed!(TopicRow, &["partitions", "records/s", "bytes/s", "size"]);
+printed!(TopicRow, &["partitions", "records/s", "bytes/s", "size", "last record"]);
 printed!(GroupRow, &["partitions", "lag", "records/s", "catch-up"]);
 printed!(NodeTraffic, &["node", "leads", "replicas", "records/s", "bytes/s", "size", "free"]);

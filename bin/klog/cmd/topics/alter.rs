@@ -1,7 +1,5 @@
 //! `klog topics alter`
 
-use std::io::IsTerminal as _;
-
 use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
@@ -10,7 +8,7 @@ use klog_survey::settings;
 use super::change::TopicChange;
 use super::matching::{NameOrPattern, name_or_pattern, resolve};
 use super::{explain_topic, untiering};
-use crate::admin_args::{Change, Common, Destroy, admin};
+use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
 use crate::cluster;
 use crate::connect::explain;
 use crate::exit::{Hint as _, usage};
@@ -100,7 +98,7 @@ async fn confirm(
             if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref())
             {
                 note(format!("the change of {key} for {name} {loss}"));
-                asks |= std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
+                asks |= can_ask();
             }
         }
     }

@@ -1,34 +1,38 @@
 //! `klog topics describe`
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use klog_base::{Order as _, TopicName};
 use klog_client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
 use klog_config::REMOTE_STORAGE_ENABLE;
+use klog_survey::PATIENCE;
+use klog_survey::activity::{self, Readers};
 use serde::Serialize;
 
 use super::{known_id, none_seen, own_configs};
 use crate::admin_args::{Common, admin};
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
-use crate::output::{ListFormat, Row, Rows, Stdout, items, or_dash};
+use crate::output::{ListFormat, Row, Rows, Stdout, items, local_time, note, or_dash};
 use crate::values;
 
-/// Show the configs and partitions of topics
+/// Show the configs, partitions and readers of topics
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "A table begins with the configs that the topics set themselves.
+It ends with the time of each topic's last record and the groups that read it; JSON has them as last_timestamp and groups.
 JSON and plain output only have partitions; `klog topics configs` has the configs. For tiered topics, a second table shows the
 offsets in the bucket and those on the leader's disk; JSON has them as local_start and remote_end.
 
 Examples:
   klog topics describe events
-  klog topics describe --under-replicated")]
+  klog topics describe events orders --format json")]
 pub struct Args {
     /// The topics [default: all except Kafka's internal topics]
     #[arg(value_name = "NAME", value_parser = values::topic)]
     names: Vec<TopicName>,
     /// Only partitions with fewer in-sync replicas than replicas
-    #[arg(long)]
+    #[arg(long, hide = true)]
     under_replicated: bool,
     #[command(flatten)]
     common: Common,
@@ -50,6 +54,27 @@ struct DescribedPartition {
     local_start: Option<i64>,
     /// The offset after the last uploaded one.
     remote_end: Option<i64>,
+    last_timestamp: Option<i64>,
+    /// `None` if they are unknown.
+    groups: Option<BTreeSet<String>>,
+}
+
+/// The last record and the readers of a topic.
+#[derive(Serialize, Default)]
+struct TopicActivity {
+    topic: String,
+    last_record: Option<i64>,
+    groups: BTreeSet<String>,
+}
+
+impl Row for TopicActivity {
+    const HEADER: &'static [&'static str] = &["topic", "last_record", "groups"];
+    const TEXT: &'static [&'static str] = &["groups"];
+
+    fn cells(&self) -> Vec<String> {
+        let groups = self.groups.iter().cloned().reduce(|all, next| all + ", " + &next);
+        vec![self.topic.clone(), local_time(self.last_record), or_dash(&groups)]
+    }
 }
 
 /// The offsets in each tier of a partition.
@@ -152,18 +177,28 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             .await
             .unwrap_or_default(),
     };
-    let contents = Contents::find(&admin, &topics, &configs).await?;
+    let mut contents = Contents::find(&admin, &topics, &configs).await?;
+    if args.common.format != ListFormat::Plain && !args.under_replicated && !topics.is_empty() {
+        contents.find_activity(&admin, args.common.client.timeout.unwrap_or(PATIENCE)).await;
+    }
     if args.common.format == ListFormat::Table && !args.under_replicated {
         print_configs(configs)?;
     }
     let (mut rows, mut tiers) = (Rows::new(args.common.format), Vec::new());
+    let mut activities = Vec::new();
     for topic in &topics {
+        let mut activity = TopicActivity { topic: topic.name.to_string(), ..Default::default() };
         for partition in &topic.partitions {
             if !args.under_replicated || partition.isr.len() < partition.replicas.len() {
                 let row = contents.row(topic, partition);
                 tiers.extend(row.tiers());
+                activity.last_record = activity.last_record.max(row.last_timestamp);
+                activity.groups.extend(row.groups.iter().flatten().cloned());
                 rows.push(row)?;
             }
+        }
+        if activity.last_record.is_some() || !activity.groups.is_empty() {
+            activities.push(activity);
         }
     }
     let none = match topics.is_empty() {
@@ -171,12 +206,20 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         false => "all partitions have all their replicas in sync",
     };
     rows.finish_or(|| none.to_owned())?;
-    if args.common.format != ListFormat::Table || tiers.is_empty() {
+    if args.common.format != ListFormat::Table {
+        return Ok(());
+    }
+    print_table("\ntiered storage", tiers)?;
+    print_table("\nactivity", activities)
+}
+
+fn print_table<R: Row>(title: &str, all: Vec<R>) -> anyhow::Result<()> {
+    if all.is_empty() {
         return Ok(());
     }
     let mut rows = Rows::new(ListFormat::Table);
-    rows.title("\ntiered storage")?;
-    tiers.into_iter().try_for_each(|row| rows.push(row))?;
+    rows.title(title)?;
+    all.into_iter().try_for_each(|row| rows.push(row))?;
     rows.finish()
 }
 
@@ -194,12 +237,15 @@ fn print_configs(configs: Vec<(TopicName, Vec<ConfigEntry>)>) -> anyhow::Result<
 }
 
 /// Offsets and sizes of partitions.
+#[derive(Default)]
 struct Contents {
     earliest: Offsets,
     latest: Offsets,
     sizes: BTreeMap<Partition, i64>,
     /// The local start and the last uploaded offset of tiered partitions.
     tiers: BTreeMap<Partition, (Option<i64>, Option<i64>)>,
+    readers: Option<Readers>,
+    last_timestamps: BTreeMap<Partition, Option<i64>>,
 }
 
 impl Contents {
@@ -229,7 +275,21 @@ impl Contents {
             true => BTreeMap::new(),
             false => admin.list_tier_offsets(&tiered).await.unwrap_or_default(),
         };
-        Ok(Contents { earliest, latest, sizes: sizes(admin).await?, tiers })
+        Ok(Contents { earliest, latest, sizes: sizes(admin).await?, tiers, ..Default::default() })
+    }
+
+    async fn find_activity(&mut self, admin: &Admin, within: Duration) {
+        self.readers = activity::readers(admin, within).await;
+        if self.readers.is_none() {
+            note("cannot determine the groups that read these topics");
+        }
+        let start = |key| self.earliest.get(key).and_then(|it| it.offset);
+        let filled = self.latest.iter().filter(|(key, end)| end.offset > start(*key));
+        let filled = Vec::from_iter(filled.map(|(key, _)| key.clone()));
+        self.last_timestamps = activity::last_timestamps(admin, &filled, within).await;
+        if self.last_timestamps.len() < filled.len() {
+            note("cannot determine the time of the last record in every partition");
+        }
     }
 
     fn row(
@@ -251,6 +311,8 @@ impl Contents {
             earliest: offset(&self.earliest),
             latest: offset(&self.latest),
             size_bytes: self.sizes.get(&key).copied(),
+            last_timestamp: self.last_timestamps.get(&key).copied().flatten(),
+            groups: self.readers.as_ref().map(|all| all.get(&key).cloned().unwrap_or_default()),
             local_start: self.tiers.get(&key).and_then(|(start, _)| *start),
             remote_end: self
                 .tiers

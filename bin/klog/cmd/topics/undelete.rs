@@ -90,7 +90,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let what = format!("topic {name} with {}", count(topic.partitions, "partition"));
     let mut outcome = Outcome::new(dry_run, args.common.format);
     let change = TopicChange::new(name, "undelete");
-    outcome.done(change, format!("restore {what}"), format!("restored {what}"))?;
+    outcome.done(change, format!("undelete {what}"), format!("undeleted {what}"))?;
     let began = Instant::now();
     // The coordinators write the markers of transactions that have ended meanwhile.
     while !dry_run && has_open_transactions(&admin, topic).await {
