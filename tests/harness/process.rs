@@ -78,6 +78,10 @@ impl Running {
             .collect()
     }
 
+    pub fn signal(&self, signal: Signal) {
+        signal::send(&self.child, signal);
+    }
+
     /// Sends SIGTERM, and waits for the end.
     pub fn stop(self, deadline: Duration) -> Finished {
         signal::send(&self.child, Signal::TERM);

@@ -8,7 +8,7 @@ use super::classic::{tool, write};
 use harness::broker::Broker;
 use harness::checkout;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
-use harness::nodes::numbers;
+use harness::nodes::{Nodes, numbers};
 use harness::peers::{fetched, kafka_tool, python};
 use harness::process::run;
 use harness::raw::Raw;
@@ -135,4 +135,28 @@ fn each_role_runs_on_kafka_in_turn() {
         klog(&address, &format!("consume dlq.all -n 1 --header-regex __dlq.errors.group={group}"));
         klog(&address, &format!("groups delete {group} --yes"));
     }
+}
+
+#[test]
+fn queue_gets_the_new_records_of_a_shortened_log() {
+    let mut nodes = Nodes::three_peers();
+    let take = |nodes: &Nodes| nodes.klog("consume t -g g --share -e").text();
+    // The topics of the coordinators stay on the first three nodes.
+    assert_eq!(take(&nodes), numbers(0..100));
+    nodes.start_peer(4);
+    nodes.until_listening(4);
+    nodes.klog("cluster move t --to 3,4").text();
+    nodes.klog("topics alter t -c min.insync.replicas=1").text();
+    nodes.stop(4);
+    nodes.write(5);
+    assert_eq!(take(&nodes), numbers(100..105));
+    nodes.stop(3);
+    nodes.start_peer(4);
+    nodes.until_listening(4);
+    until("the shorter replica leads", || {
+        nodes.klog("cluster elect --unclean --yes");
+        (nodes.partition()["leader"] == 4).then_some(())
+    });
+    nodes.write(3);
+    assert_eq!(take(&nodes), numbers(105..108));
 }

@@ -119,3 +119,36 @@ fn question_on_a_terminal_names_the_loss_of_records() {
     terminal.type_text("y\n");
     assert!(terminal.read_to_end(child).contains("1 change applied"));
 }
+
+#[test]
+fn scope_keeps_the_acls_and_configs_of_other_topics() {
+    let authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    let settings = [("authorizer.class.name", authorizer), ("super.users", "User:ANONYMOUS")];
+    let broker = Broker::klog(None, &settings);
+    let user = User::at(broker.address());
+    user.run("topics create orders orders-eu pay").ok();
+    let [narrow, open] =
+        ["orders(-eu)?", "orders.*"].map(|it| user.run(&format!("export --topics {it}")).ok());
+    for resource in ["topic:orders*", "topic:pay", "topic:*", "group:orders"] {
+        user.run(&format!("acls create --deny User:x --do read --on {resource}")).ok();
+    }
+    user.feed("apply --prune --dry-run", narrow).has(0, &["nothing to change"]);
+    user.feed("apply --prune --dry-run", open).has(1, &["topic:orders*", "by 1 change"]);
+    for scope in ["only_topics: orders", "except_topics: pay"] {
+        let file = format!("{scope}\ntopics:\n  pay: {{configs: {{retention.ms: 1}}}}\n");
+        user.feed("apply --yes", file).has(1, &["stdin:3", "leaves it out", "nothing was changed"]);
+    }
+}
+
+#[test]
+fn shorter_retention_needs_consent_in_other_commands_too() {
+    let (server, _data) = fresh();
+    server.output_of(["topics", "create", "t"]);
+    for line in ["topics alter t -c retention.ms=1h", "cluster configs -c log.retention.ms=1h"] {
+        let mut terminal = Terminal::open();
+        let child = terminal.spawn(server.process(line.split(' ')));
+        assert!(terminal.read_until("[y/N] ").contains(" records"));
+        terminal.type_text("y\n");
+        assert!(terminal.read_to_end(child).contains("retention.ms=3600000"));
+    }
+}

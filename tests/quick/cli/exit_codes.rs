@@ -115,6 +115,22 @@ fn closed_pipe_changes_neither_work_nor_verdict() {
 }
 
 #[test]
+fn closed_pipe_hides_no_damage() {
+    let (own, mut broker) = cluster();
+    own.run("produce orders", "a\n");
+    broker.stop();
+    let folder = broker.data_dir().join("orders-0");
+    let verify = || {
+        let (_, closed) = std::io::pipe().expect("a pipe");
+        let mut verify = command("dump-segment --verify");
+        verify.arg(&folder).stdout(closed).output().expect("klog runs").status.code()
+    };
+    assert_eq!(verify(), Some(0));
+    fs::write(folder.join(format!("{:020}.log", 0)), [7; 100]).expect("room");
+    assert_eq!(verify(), Some(1));
+}
+
+#[test]
 fn folder_with_a_dangling_link_or_huge_aliases_is_refused() {
     let (own, _broker) = cluster();
     let home = tempfile::tempdir().expect("a folder");

@@ -106,3 +106,18 @@ fn peers_that_cannot_form_a_cluster_are_refused() {
     }
     assert_eq!(fs::read_dir(home.path()).expect("the folder").count(), 0);
 }
+
+#[test]
+fn added_node_gets_files_of_the_same_cluster() {
+    let home = tempfile::tempdir().expect("a folder");
+    let klog = |line: &str| klog_in(home.path(), line, "").output();
+    let read = |file| fs::read_to_string(home.path().join("prod").join(file)).expect("the file");
+    klog("init --peers a.example,b.example,c.example --to prod");
+    let kept = ["ca.pem", "node1/node.pem"].map(read);
+    klog("init --add d.example --to prod");
+    assert_eq!(["ca.pem", "node1/node.pem"].map(read), kept);
+    assert!(read("node4/klog.yaml").contains("d.example"));
+    let first = read("node4/node.pem");
+    klog("init --renew --to prod");
+    assert_ne!(read("node4/node.pem"), first);
+}

@@ -83,6 +83,27 @@ fn groups_top_and_doctor_see_the_same_share_group() {
 }
 
 #[test]
+fn import_and_reset_create_share_groups() {
+    let (server, _data) = with_records(5);
+    klog(&server, "groups reset g --share --topic t --to 2");
+    klog(&server, "groups reset classic --topic t --to 2");
+    let user = User::at(&server.address);
+    user.feed("groups import copy", klog(&server, "groups export g")).ok();
+    assert_eq!(klog(&server, "consume t -g copy --share -e"), numbers(2..5));
+    let listed = user.run("groups list --type share --format json").json();
+    assert_eq!(Vec::from_iter(listed.iter().map(|it| &it["group"])), ["copy", "g"]);
+}
+
+#[test]
+fn group_with_a_member_reads_a_second_topic_from_its_start() {
+    let (server, _data) = with_records(1);
+    server.produce("u", &numbers(0..3));
+    let first = Running::start(&mut server.process("consume t -g g --share".split(' ')), b"");
+    first.wait_for_lines(1, PATIENCE);
+    assert_eq!(klog(&server, "consume u -g g --share -e"), numbers(0..3));
+}
+
+#[test]
 fn perf_test_drains_a_queue_once() {
     let (server, _data) = with_records(5000);
     let records = || {
@@ -125,9 +146,20 @@ fn rejected_record_waits_for_its_dead_letter_topic() {
         server.klog("groups configs g -c errors.deadletterqueue.topic.name=t".split(' ')).assert();
     assert!(stderr(&wrong.failure()).contains("must begin with dlq."));
     klog(&server, "groups configs g -c errors.deadletterqueue.topic.name=dlq.t");
-    klog(&server, "consume t -g g --share -n 1 --exec false");
+    let user = User::at(&server.address);
+    for options in ["-n 1 --exec false", "-e"] {
+        let worker = user.run(&format!("consume t -g g --share {options}"));
+        worker.has(1, &["has unfinished records", "dlq.t does not exist"]);
+    }
+    user.until_found(&["dead-letters"]);
+    klog(
+        &server,
+        "topics create dlq.t -c errors.deadletterqueue.group.enable=true -c cleanup.policy=compact",
+    );
+    user.run("consume t -g g --share -e").has(1, &["dlq.t is compacted"]);
+    assert_eq!(klog(&server, "consume dlq.t -e"), "");
     assert!(klog(&server, "groups list --lag --format json").contains("\"lag\":1"));
-    klog(&server, "topics create dlq.t -c errors.deadletterqueue.group.enable=true");
+    klog(&server, "topics alter dlq.t -c cleanup.policy=delete");
     assert_eq!(klog(&server, "consume t -g g --share -e"), "");
     assert!(klog(&server, "consume dlq.t -e --format json").contains("__dlq.errors.offset"));
 }
@@ -156,7 +188,6 @@ fn mistakes_lose_no_record() {
 #[test]
 fn aborted_and_deleted_records_are_skipped() {
     let (server, _data) = with_records(10);
-    klog(&server, "groups configs g -c share.isolation.level=read_committed");
     assert_eq!(klog(&server, "consume t -g g --share -n 2"), numbers(0..2));
     klog(&server, "topics trim t --before 8 --yes");
     let in_transaction = |input: &str| {

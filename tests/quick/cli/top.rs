@@ -120,3 +120,25 @@ fn single_measurement_has_rates_and_lag() {
     });
     user.run(&format!("{TOP} nodes --once")).has(0, &["NODE  ", "RECORDS/S", "online"]);
 }
+
+#[test]
+fn topic_shows_its_readers_and_its_last_record() {
+    let (server, _data) = fresh();
+    let user = User::at(&server.address);
+    let topic = "com.example.shop.payments.settlement.reconciliation.daily";
+    user.run(&format!("topics create {topic} -p 2 -c retention.ms=-1")).ok();
+    user.feed(&format!("produce {topic} -p 1 --timestamp @1000000000000"), "a\n").ok();
+    user.run(&format!("groups reset billing --topic {topic} --to 0")).ok();
+    for line in [TOP, "topics describe --timeout 60s"] {
+        let row = user.run(&format!("{line} --format json")).json().pop().expect("a row");
+        assert_eq!(row["last_timestamp"], 1_000_000_000_000_i64, "{line}");
+        assert_eq!(row["groups"], serde_json::json!(["billing"]), "{line}");
+    }
+    user.run("topics describe --timeout 60s").has(0, &["2001-09-0", "billing"]);
+    let mut screen = Screen::start(&user.command(TOP), 80, 24);
+    screen.until_line(&["com.", "…", ".daily"]);
+    screen.press("\r");
+    screen.until_line(&["d ago; read by billing"]);
+    user.feed(&format!("produce {topic} -p 0"), "b\n").ok();
+    screen.until_line(&["s ago; read by billing"]);
+}

@@ -3,7 +3,10 @@
 use std::fs;
 use std::path::PathBuf;
 
+use klog::client::{Client, ProducerConfig, ProducerRecord, TopicName, TransactionalProducer};
+
 use harness::nodes::{Nodes, numbers};
+use harness::raw::Raw;
 use harness::wait::until;
 
 fn single_node(options: &str) -> Nodes {
@@ -118,4 +121,53 @@ fn replica_without_its_trash_does_not_empty_the_others() {
     fs::remove_dir_all(folder).unwrap();
     until("the topic returns", || nodes.klog("topics undelete t").ok.then_some(()));
     nodes.assert_healed(&[1, 2, 3]);
+}
+
+#[test]
+fn time_in_the_trash_outranks_the_delay_of_segments() {
+    let mut nodes = single_node("");
+    let options = "--set log.segment.delete.delay.ms=0 --set klog.topic.trash.ms=86400000";
+    for command in ["topics delete t --yes", "topics undelete t"] {
+        nodes.stop(1);
+        start(&mut nodes, options);
+        nodes.klog(command).text();
+    }
+    assert_eq!(nodes.klog("consume t -e").text(), numbers(0..100));
+}
+
+#[test]
+fn transaction_that_ends_in_the_trash_keeps_its_outcome() {
+    let nodes = single_node("--set transaction.state.log.num.partitions=1");
+    klog::client::runtime().unwrap().block_on(async {
+        for (value, commits) in [("aborted", false), ("committed", true)] {
+            let client = Client::connect_to(nodes.at(1)).await.unwrap();
+            let config =
+                ProducerConfig { transactional_id: Some(value.into()), ..Default::default() };
+            let producer = TransactionalProducer::init(&client, config).await.unwrap();
+            producer.begin().unwrap();
+            let record = ProducerRecord::new(TopicName::new("t").unwrap(), value);
+            producer.send(record).await.unwrap().await.unwrap();
+            nodes.klog("topics delete t --yes").text();
+            if commits { producer.commit().await } else { producer.abort().await }.unwrap();
+            nodes.klog("topics undelete t").text();
+        }
+    });
+    assert_eq!(nodes.klog("consume t -o 100 -n 1").text(), "committed\n");
+}
+
+#[test]
+fn topic_is_never_visible_without_its_offsets() {
+    let nodes = single_node("--set auto.create.topics.enable=false");
+    nodes.klog("groups reset g --topic t --to 40").text();
+    let mut raw = Raw::connect(nodes.at(1));
+    for _ in 0..5 {
+        nodes.klog("topics delete t --yes").text();
+        until("the topic is gone", || (raw.describe("t").error_code != 0).then_some(()));
+        std::thread::scope(|scope| {
+            let undelete = scope.spawn(|| nodes.klog("topics undelete t").text());
+            // A pause would miss the moment.
+            while raw.describe("t").error_code != 0 && !undelete.is_finished() {}
+            assert_eq!(until("the coordinator answers", || raw.committed("g", 0).ok()).0, 40);
+        });
+    }
 }
