@@ -121,6 +121,22 @@ fn trim_under_a_running_queue_is_reported_everywhere() {
 }
 
 #[test]
+fn deleted_topic_fails_the_worker_and_returns_with_its_jobs() {
+    let ((user, _broker), home) = (queue(3, &[]), tempfile::tempdir().unwrap());
+    let mut worker = worker(&user, "echo; until [ -e go ]; do sleep 0.05; done");
+    let worker = Running::start(worker.current_dir(&home), b"");
+    worker.wait_for_lines(1, PATIENCE);
+    user.run("topics delete t --yes").ok();
+    until("the topic is gone", || {
+        (user.run("topics offsets t --at latest").code == 1).then_some(())
+    });
+    fs::write(home.path().join("go"), "").unwrap();
+    assert_fails(worker.finish(PATIENCE), &["0 accepted, 0 rejected"]);
+    user.run("topics undelete t").ok();
+    assert_eq!(rest(&user), numbers(0..3));
+}
+
+#[test]
 fn lag_counts_the_jobs_of_an_added_partition() {
     let metrics = free_address();
     let (user, _broker) = queue(3, &[("klog.metrics.listener", &metrics)]);
