@@ -1,16 +1,17 @@
 //! The loop of a mirror: survey the source, copy to its ends, store the groups, and start again
 //! after a transient failure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use klog_base::{ErrorCode, TopicId, TopicName};
 
 use crate::cluster::RefusedGroups;
-use crate::error::{Loss, MirrorError, Step};
+use crate::error::{MirrorError, Step};
 use crate::job::{MirrorJob, MirrorNote, Side};
+use crate::preflight;
 use crate::retries::Retries;
-use crate::schemas::Schemas;
+use crate::schemas::{Purpose, Schemas};
 use crate::skipped::Skipped;
 use crate::source::Source;
 use crate::target::{Access, Target};
@@ -61,6 +62,12 @@ struct Mirror<'a> {
     skipped: Skipped,
     /// The topics that have refused a record in this round, and how often.
     keyless: BTreeMap<TopicName, u32>,
+    /// The topics that have passed the checks which read records.
+    checked: BTreeSet<TopicName>,
+    /// The high watermarks at the first survey: the source had acknowledged the records below.
+    acknowledged: Option<Positions>,
+    /// The start of the wait for a transaction or a registry.
+    waiting_since: Option<Instant>,
 }
 
 /// Copies each committed record once and in order, from where the target's copy ends. The future
@@ -70,9 +77,19 @@ struct Mirror<'a> {
 /// The failures of single topics, after all others are copied. Any other failure that is not
 /// transient, or the last one within the job's time for retries.
 pub async fn copy(job: &MirrorJob, observer: &mut dyn CopyObserver) -> Result<(), MirrorError> {
-    let (retries, (target_ids, skipped, keyless)) =
+    let (retries, (target_ids, skipped, keyless, checked)) =
         (Retries::new(job.retry_limit), Default::default());
-    let mut mirror = Mirror { job, observer, retries, target_ids, skipped, keyless };
+    let mut mirror = Mirror {
+        job,
+        observer,
+        retries,
+        target_ids,
+        skipped,
+        keyless,
+        checked,
+        acknowledged: None,
+        waiting_since: None,
+    };
     let ended = mirror.run().await;
     mirror.skipped.finish(ended)
 }
@@ -99,9 +116,7 @@ impl Mirror<'_> {
     async fn attempt(&mut self) -> Result<(), MirrorError> {
         let job = self.job;
         let mut source = Source::open(job, Side::Source)?;
-        if job.accept_loss {
-            source.skip_damage();
-        }
+        source.skip_damage();
         // A mistyped pattern or side should neither change the target nor stop a running mirror.
         let (mut topics, mut groups) = source.survey(&mut self.skipped).await?;
         if job.is_one_cluster()
@@ -109,9 +124,9 @@ impl Mirror<'_> {
         {
             writer.check_ids(&topics, &BTreeMap::new(), true).await?;
         }
-        source.note_hidden_topics().await;
+        source.check_hidden_topics(&topics, &self.skipped).await?;
         let mut target = Target::open(job, &source, Access::Write).await?;
-        let mut schemas = Schemas::new(job, Access::Write, &topics);
+        let mut schemas = Schemas::new(job, Purpose::Copy);
         loop {
             if let Target::Cluster(writer) = &target {
                 writer.check_ids(&topics, &self.target_ids, job.reads_cluster()).await?;
@@ -123,8 +138,22 @@ impl Mirror<'_> {
                     writer.suspend_compaction(topic, job).await?;
                 }
             }
-            let skipped = check_positions(job, &topics, &mut positions)?;
+            let skipped = preflight::check_positions(job, &topics, &mut positions)?;
             target.write(skipped).await?;
+            preflight::check_origins(job, &topics, &target, &mut self.skipped);
+            schemas.on_survey(&topics).await?;
+            for topic in &topics {
+                if !self.checked.contains(&topic.name) {
+                    preflight::check_retention(&mut source, &target, topic, &positions).await?;
+                    if schemas.imports() {
+                        preflight::check_schemas(&mut source, &mut schemas, topic, &positions)
+                            .await?;
+                    }
+                    if !schemas.holds_back(&topic.name) {
+                        self.checked.insert(topic.name.clone());
+                    }
+                }
+            }
             let copied =
                 self.copy((&mut source, &mut schemas), &mut target, &topics, positions).await;
             // The next attempt would copy and count these records again.
@@ -139,22 +168,85 @@ impl Mirror<'_> {
                 self.keyless.clear();
             }
             let translated = target.translate_groups(groups);
-            let refused = target.store_groups(&translated, &*job.on_note).await?;
+            let mut refused = RefusedGroups::default();
+            if job.groups {
+                self.remove_deleted_offsets(&source, &mut target, &topics, &translated).await?;
+                refused = target.store_groups(&translated, &topics, job).await?;
+            }
             self.observer.on_groups(&translated, &refused);
             self.retries.on_progress();
-            if !job.follow || topics.is_empty() && self.skipped.has_topics() {
-                note_open_transactions(job, &topics);
-                return match refused.0.is_empty() {
-                    true => Ok(()),
-                    false => Err(MirrorError::GroupsNotMoved(refused)),
-                };
+            let mut missing = Vec::from_iter(schemas.outage());
+            if self.follows(&topics) {
+                for (group, cause) in refused.0 {
+                    (job.on_note)(MirrorNote::GroupNotMoved { group, cause });
+                }
+                self.observer.on_skipped(&Vec::from_iter(self.skipped.failures().chain(&missing)));
+            } else {
+                missing.extend(self.open_transactions(&topics));
+                let waited = self.waiting_since.get_or_insert_with(Instant::now).elapsed();
+                if missing.is_empty() || job.retry_limit.is_none_or(|limit| waited >= limit) {
+                    if !refused.0.is_empty() {
+                        missing.push(MirrorError::GroupsNotMoved(refused));
+                    }
+                    return if missing.is_empty() {
+                        Ok(())
+                    } else {
+                        Err(MirrorError::Several(missing))
+                    };
+                }
+                tokio::time::sleep(waited.clamp(WAIT, SURVEY_INTERVAL)).await;
             }
-            for (group, cause) in refused.0 {
-                (job.on_note)(MirrorNote::GroupNotMoved { group, cause });
-            }
-            self.observer.on_skipped(&Vec::from_iter(self.skipped.failures()));
             (topics, groups) = source.survey(&mut self.skipped).await?;
         }
+    }
+
+    /// A mirror stops following when all its topics have failed.
+    fn follows(&self, topics: &[Topic]) -> bool {
+        self.job.follow && !(topics.is_empty() && self.skipped.has_topics())
+    }
+
+    /// The transactions that hide records from before the start. Later ones do not count: a busy
+    /// source always has some.
+    fn open_transactions(&mut self, topics: &[Topic]) -> Option<MirrorError> {
+        let extents = || topics.iter().flat_map(Topic::extents);
+        let ends = self
+            .acknowledged
+            .get_or_insert_with(|| extents().map(|(key, it)| (key, it.high_watermark)).collect());
+        let mut open = extents().filter(|(key, it)| {
+            it.unstable() > 0 && ends.get(key).is_some_and(|end| it.end < *end)
+        });
+        let (first, _) = open.next()?;
+        (self.job.on_note)(MirrorNote::OpenTransaction { partition: first.clone() });
+        Some(MirrorError::OpenTransactions { partitions: 1 + open.count(), first })
+    }
+
+    /// Removes the offsets from a folder that the source has deleted. A cluster keeps them: the
+    /// group's consumers may have moved there.
+    async fn remove_deleted_offsets(
+        &mut self,
+        source: &Source<'_>,
+        target: &mut Target,
+        topics: &[Topic],
+        groups: &Groups,
+    ) -> Result<(), MirrorError> {
+        let Target::Folder(writer) = target else { return Ok(()) };
+        for (group, stored) in writer.offsets_beyond(groups, topics, self.job.reads_cluster())? {
+            let Some(current) = source.confirm_offsets(&group, stored.is_share).await? else {
+                let denied =
+                    MirrorError::OffsetsDenied { group: group.clone(), side: Side::Source };
+                self.skipped.add_group(group, denied);
+                continue;
+            };
+            for (partition, committed) in stored.offsets {
+                if !current.contains_key(&(self.job.source_name(&partition.0).clone(), partition.1))
+                {
+                    writer.remove_offset(&group, &partition);
+                    let (group, offset) = (group.clone(), committed.offset);
+                    (self.job.on_note)(MirrorNote::OffsetRemoved { group, partition, offset });
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Copies up to the ends of the topics, or in a mirror that follows until the next survey is due.
@@ -172,11 +264,12 @@ impl Mirror<'_> {
         // The source reads a round while the target writes the one before.
         let (mut waiting, mut handed_over) = (Vec::<Piece>::new(), Vec::new());
         loop {
+            positions.retain(|(topic, _), _| !schemas.holds_back(topic));
             if !self.job.follow {
                 positions.retain(|partition, at| ends.get(partition).is_some_and(|end| *at < *end));
             } else if started.elapsed() >= SURVEY_INTERVAL {
                 positions.clear();
-            } else if positions.is_empty() && !self.skipped.has_topics() {
+            } else if positions.is_empty() && self.follows(topics) {
                 tokio::time::sleep(SURVEY_INTERVAL).await;
             }
             let is_idle = waiting.is_empty() && handed_over.is_empty();
@@ -185,13 +278,14 @@ impl Mirror<'_> {
             }
             let wait = if is_idle { WAIT } else { Duration::ZERO };
             let counts = waiting.iter().map(PieceCount::of).collect();
-            let (read, ()) =
+            let (mut read, ()) =
                 tokio::try_join!(source.read(&positions, wait), target.write(waiting))?;
             for count in std::mem::replace(&mut handed_over, counts) {
                 self.observer.on_copied(count);
                 self.retries.on_progress();
             }
             schemas.carry(&read).await?;
+            read.retain(|piece| !schemas.holds_back(&piece.partition.0));
             positions.extend(read.iter().map(|piece| (piece.partition.clone(), piece.next)));
             waiting = read;
             if let Some(rate) = self.job.rate.filter(|_| !waiting.is_empty()) {
@@ -206,41 +300,5 @@ impl Mirror<'_> {
                 tokio::time::sleep(due.saturating_sub(started.elapsed())).await;
             }
         }
-    }
-}
-
-/// Checks that the source still has the next record of each partition. Returns an empty piece for
-/// each loss that the user accepts, so that the target remembers it.
-pub fn check_positions(
-    job: &MirrorJob,
-    topics: &[Topic],
-    positions: &mut Positions,
-) -> Result<Vec<Piece>, MirrorError> {
-    let mut skipped = Vec::new();
-    for (partition, extent) in topics.iter().flat_map(Topic::extents) {
-        let Some(position) = positions.get_mut(&partition) else { continue };
-        if *position > extent.high_watermark {
-            let (end, position) = (extent.high_watermark, *position);
-            return Err(MirrorError::SourceTruncated { partition, end, position });
-        }
-        if *position < extent.start {
-            let loss =
-                Loss { partition: partition.clone(), first: *position, last: extent.start - 1 };
-            if !job.accept_loss {
-                return Err(MirrorError::Loss(loss));
-            }
-            tracing::warn!("{loss}; continuing behind them");
-            *position = extent.start;
-            skipped.push(Piece { partition, batches: Vec::new(), next: extent.start });
-        }
-    }
-    Ok(skipped)
-}
-
-fn note_open_transactions(job: &MirrorJob, topics: &[Topic]) {
-    let extents = topics.iter().flat_map(Topic::extents);
-    let mut open = extents.filter(|(_, it)| it.unstable() > 0);
-    if let Some((first, _)) = open.next() {
-        (job.on_note)(MirrorNote::OpenTransactions { partitions: 1 + open.count(), first });
     }
 }

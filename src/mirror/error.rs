@@ -2,6 +2,7 @@
 
 use klog_base::{ErrorCode, InvalidTopicName, TopicName, count, with_causes};
 use klog_client::{ClientError, TransactionError};
+use klog_registry::client::RegistryError;
 
 use crate::batches::BatchFault;
 use crate::cluster::{RefusedGroups, StateFault};
@@ -40,6 +41,8 @@ pub enum MirrorError {
 
     #[error("no topic of the source matches {pattern}")]
     NoMatch { pattern: String },
+    #[error("the source has no selected topic that this user may see")]
+    NoTopics,
     #[error("source and target are the same cluster")]
     SameCluster,
     #[error(
@@ -49,11 +52,19 @@ pub enum MirrorError {
     SourceTruncated { partition: Partition, end: i64, position: i64 },
     #[error(transparent)]
     Loss(Loss),
+    #[error("the copy of {} began later, and lacks offsets {first} to {last}", named(partition))]
+    BeganLater { partition: Partition, first: i64, last: i64 },
+    #[error(
+        "records after an open transaction are not copied yet, in {} such as {}",
+        count(*partitions, "partition"),
+        named(first)
+    )]
+    OpenTransactions { partitions: usize, first: Partition },
     #[error("topic {topic} is also the new name of another topic")]
     NameTaken { topic: TopicName },
     #[error("no right to read the offsets of group {group} on the {side}")]
     OffsetsDenied { group: String, side: Side },
-    #[error("cannot copy the schemas of topic {topic}")]
+    #[error("the target cannot decode topic {topic} with the source's schemas")]
     Schemas { topic: TopicName, source: Box<SchemaFault> },
     #[error(
         "the target would delete records of topic {topic} at once: they are older than its \
@@ -61,6 +72,11 @@ pub enum MirrorError {
         klog_base::ms_text(*retention_ms)
     )]
     WouldExpire { topic: TopicName, retention_ms: i64 },
+    #[error(
+        "the target would delete records of {}: they exceed its retention.bytes of {retention_bytes}",
+        named(partition)
+    )]
+    WouldOverflow { partition: Partition, retention_bytes: u64 },
     /// The source has another topic of this name than the one that the target cluster has.
     #[error(
         "topic {topic} was deleted and created again on the source, or is the copy of another topic"
@@ -84,7 +100,7 @@ pub enum MirrorError {
     TopicRefused { step: Step, topic: TopicName, source: Box<ClientError> },
     #[error("{} is not prepared on the target", named(partition))]
     NotPrepared { partition: Partition },
-    #[error("copied all records, but not {}", count(.0.0.len(), "group"))]
+    #[error("cannot copy {}", count(.0.0.len(), "group"))]
     GroupsNotMoved(#[source] RefusedGroups),
 
     /// The mirror's name does not fit into the name of its state topic.
@@ -117,6 +133,7 @@ impl MirrorError {
             | E::SourceTruncated { partition: (topic, _), .. }
             | E::ForeignRecords { partition: (topic, _) }
             | E::EndNotMapped { partition: (topic, _) }
+            | E::WouldOverflow { partition: (topic, _), .. }
             | E::SourceRecreated { topic }
             | E::TargetDeleted { topic }
             | E::LogAppendTime { topic }
@@ -140,8 +157,8 @@ pub enum Transient {
     Request { step: Step, cause: Box<ClientError> },
     #[error("{}: {}", Step::StoreState, with_causes(cause))]
     StateNotStored { cause: Box<TransactionError> },
-    #[error("{}", with_causes(cause))]
-    Registry { cause: Box<SchemaFault> },
+    #[error("cannot get the schemas of {}: {}", topics.join(", "), with_causes(cause))]
+    Registry { topics: Vec<String>, cause: Box<RegistryError> },
     #[error("{} has no leader on the {side}", named(partition))]
     NoLeader { partition: Partition, side: Side },
     #[error("{} has no offsets on the {side}", named(partition))]

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klog_base::{Millis, TopicName, count};
+use klog_base::{Millis, TopicName};
 use klog_client::Client;
 use regex::Regex;
 
@@ -32,13 +32,13 @@ pub struct MirrorJob {
     pub until: Option<Millis>,
     /// Bytes per second.
     pub rate: Option<u64>,
-    /// Without them, schemas only travel as the topic `_schemas`.
-    pub registries: Option<Registries>,
+    pub registries: Registries,
     /// Includes the committed offsets of groups.
     pub groups: bool,
     /// Keeps copying new records, partitions, topics and offsets.
     pub follow: bool,
-    /// Continues although records are deleted, damaged, or too old for the target.
+    /// Continues although records are deleted, damaged, without a schema, or beyond the target's
+    /// retention.
     pub accept_loss: bool,
     /// The mirror's name on a target cluster; the default is the source's cluster id.
     pub name: Option<String>,
@@ -82,17 +82,18 @@ pub struct TopicPattern {
 impl MirrorJob {
     pub(crate) fn selects(&self, name: &str) -> bool {
         let mut matching = self.patterns.iter().filter(|it| it.whole_name.is_match(name));
-        let is_replaced = self.registries.is_some() && name == TopicName::SCHEMAS;
         match name.starts_with("__") {
-            _ if is_replaced || self.excluded.iter().any(|it| it.whole_name.is_match(name)) => {
-                false
-            }
+            _ if self.excluded.iter().any(|it| it.whole_name.is_match(name)) => false,
             _ if self.renames.contains_key(name) => true,
             true => matching.any(|pattern| pattern.text.starts_with("__")),
             false => {
                 self.patterns.is_empty() && self.renames.is_empty() || matching.next().is_some()
             }
         }
+    }
+
+    pub(crate) fn place(&self, side: Side) -> &Place {
+        if side == Side::Source { &self.from } else { &self.to }
     }
 
     pub(crate) fn target_name<'a>(&'a self, name: &'a TopicName) -> &'a TopicName {
@@ -155,8 +156,8 @@ pub enum MirrorNote {
     )]
     CompactionSuspended { topic: TopicName },
     #[error(
-        "records of topic {topic} seem to have ids of schemas, and the copy lacks the schemas; klog \
-         copies them if both sides have the property schema.registry.url"
+        "records of topic {topic} seem to have ids of schemas, which klog cannot copy or compare; it \
+         needs the property schema.registry.url for each cluster, also during a backup"
     )]
     SchemasLeftOut { topic: TopicName },
     #[error(
@@ -164,11 +165,19 @@ pub enum MirrorNote {
          hides from this user"
     )]
     SchemasUnknown { topic: TopicName },
+    #[error("subject {subject} is not created: that needs schema.registry.url on both sides")]
+    SubjectLeftOut { subject: String },
     #[error(
-        "share group {group} is copied without its configs; on the target it gets aborted records \
-         unless `klog groups configs` sets share.isolation.level=read_committed there"
+        "share group {group} is copied without its configs, such as its isolation level and its \
+         dead-letter topic: they need describe-configs on the source's group"
     )]
-    ShareConfigsLeftOut { group: String },
+    ShareConfigsDenied { group: String },
+    #[error("share group {group} is copied without {}", configs.join(", "))]
+    ShareConfigsLeftOut { group: String, configs: Vec<String> },
+    #[error(
+        "the target lacks topic {topic}; share group {group} stops there at its first dead letter"
+    )]
+    NoDeadLetterTopic { group: String, topic: TopicName },
     /// Each of `configs` is `KEY=VALUE`.
     #[error("topic {topic} is created without {}", configs.join(", "))]
     ConfigsLeftOut { topic: TopicName, configs: Vec<String> },
@@ -177,9 +186,14 @@ pub enum MirrorNote {
     #[error("cannot move group {group} on the target: {cause}")]
     GroupNotMoved { group: String, cause: GroupRefusal },
     #[error(
-        "records behind an open transaction are not copied yet, in {} such as {}",
-        count(*partitions, "partition"),
-        named(first)
+        "the source has no offsets of group {group} in topic {topic}; their copies stay on the target"
     )]
-    OpenTransactions { partitions: usize, first: Partition },
+    OffsetsKept { group: String, topic: TopicName },
+    #[error(
+        "the source has deleted the offset of group {group} in {}; removed {offset} from the folder",
+        named(partition)
+    )]
+    OffsetRemoved { group: String, partition: Partition, offset: i64 },
+    #[error("waiting for the end of a transaction in {}", named(partition))]
+    OpenTransaction { partition: Partition },
 }

@@ -14,6 +14,7 @@ mod folder;
 mod job;
 mod offset_map;
 mod plan;
+mod preflight;
 mod retries;
 mod schemas;
 mod skipped;

@@ -72,6 +72,12 @@ impl OffsetMap {
         self.end.1
     }
 
+    /// The source's offset at which the copy began, until the target deletes these records.
+    pub fn origin(&self) -> Option<i64> {
+        let first = self.closed.front().unwrap_or(&self.open);
+        (first.number == 0).then_some(first.source)
+    }
+
     pub fn target_start(&self) -> i64 {
         self.closed.front().unwrap_or(&self.open).target
     }

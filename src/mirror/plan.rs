@@ -2,10 +2,11 @@
 
 use klog_base::TopicName;
 
-use crate::copy::check_positions;
 use crate::error::MirrorError;
 use crate::job::{MirrorJob, Side};
+use crate::preflight;
 use crate::retries::Retries;
+use crate::schemas::{Purpose, Schemas};
 use crate::skipped::Skipped;
 use crate::source::Source;
 use crate::target::{Access, Target};
@@ -37,34 +38,35 @@ pub enum PlannedChange {
 /// A side cannot be read, or a copy would refuse some topics.
 pub async fn plan(job: &MirrorJob, planned: &mut Vec<PlannedTopic>) -> Result<(), MirrorError> {
     let (mut retries, mut skipped) = (Retries::new(job.retry_limit), Skipped::default());
-    loop {
-        let error = match attempt(job, &mut skipped).await {
-            Ok(rows) => {
-                planned.extend(rows);
-                return skipped.finish(Ok(()));
-            }
-            Err(error) => error,
-        };
+    while let Err(error) = attempt(job, &mut skipped, planned).await {
         if let Err(error) = skipped.add(error)
             && let Err(error) = retries.on_failure(error).await
         {
             return skipped.finish(Err(error));
         }
     }
+    skipped.finish(Ok(()))
 }
 
-async fn attempt(job: &MirrorJob, skipped: &mut Skipped) -> Result<Vec<PlannedTopic>, MirrorError> {
+/// Plans the topics that `planned` lacks.
+async fn attempt(
+    job: &MirrorJob,
+    skipped: &mut Skipped,
+    planned: &mut Vec<PlannedTopic>,
+) -> Result<(), MirrorError> {
     let mut source = Source::open(job, Side::Source)?;
-    if job.accept_loss {
-        source.skip_damage();
-    }
+    source.skip_damage();
     let mut target = Target::open(job, &source, Access::Inspect).await?;
     let (topics, groups) = source.survey(skipped).await?;
+    source.check_hidden_topics(&topics, skipped).await?;
     if let Target::Cluster(writer) = &target {
         writer.check_ids(&topics, &[].into(), job.reads_cluster()).await?;
     }
     let mut positions = target.prepare(&topics, job).await?;
-    check_positions(job, &topics, &mut positions)?;
+    preflight::check_positions(job, &topics, &mut positions)?;
+    preflight::check_origins(job, &topics, &target, skipped);
+    let mut schemas = Schemas::new(job, Purpose::Plan);
+    schemas.on_survey(&topics).await?;
     let row = |topic: &Topic| {
         let known = topic.extents().filter(|(key, _)| positions.contains_key(key)).count();
         let left =
@@ -81,5 +83,12 @@ async fn attempt(job: &MirrorJob, skipped: &mut Skipped) -> Result<Vec<PlannedTo
         let partitions = topic.partitions.len();
         PlannedTopic { topic: topic.name.clone(), change, partitions, offsets, groups }
     };
-    Ok(topics.iter().map(row).collect())
+    for topic in &topics {
+        if planned.iter().all(|row| row.topic != topic.name) {
+            preflight::check_retention(&mut source, &target, topic, &positions).await?;
+            preflight::check_schemas(&mut source, &mut schemas, topic, &positions).await?;
+            planned.extend((!schemas.holds_back(&topic.name)).then(|| row(topic)));
+        }
+    }
+    schemas.outage().map_or(Ok(()), Err)
 }

@@ -11,6 +11,8 @@ pub struct Skipped {
     /// By the name on either side.
     topics: BTreeMap<TopicName, MirrorError>,
     groups: BTreeMap<String, MirrorError>,
+    /// Topics that are copied, but not completely.
+    partial: BTreeMap<TopicName, MirrorError>,
 }
 
 impl Skipped {
@@ -28,6 +30,10 @@ impl Skipped {
         self.groups.insert(group, error);
     }
 
+    pub fn add_partial(&mut self, topic: TopicName, error: MirrorError) {
+        self.partial.insert(topic, error);
+    }
+
     pub fn has(&self, topic: &str) -> bool {
         self.topics.contains_key(topic)
     }
@@ -37,14 +43,18 @@ impl Skipped {
     }
 
     pub fn failures(&self) -> impl Iterator<Item = &MirrorError> {
-        self.topics.values().chain(self.groups.values())
+        self.topics.values().chain(self.partial.values()).chain(self.groups.values())
     }
 
     /// # Errors
     /// All failures, with the one that has `ended` the mirror as the last.
     pub fn finish(self, ended: Result<(), MirrorError>) -> Result<(), MirrorError> {
-        let all = self.topics.into_values().chain(self.groups.into_values()).chain(ended.err());
-        let mut all = Vec::from_iter(all);
+        let topics = self.topics.into_values().chain(self.partial.into_values());
+        let mut all = Vec::from_iter(topics.chain(self.groups.into_values()));
+        match ended {
+            Err(MirrorError::Several(last)) => all.extend(last),
+            ended => all.extend(ended.err()),
+        }
         match all.len() {
             0 | 1 => all.pop().map_or(Ok(()), Err),
             _ => Err(MirrorError::Several(all)),

@@ -4,11 +4,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klog_base::{Millis, TopicName};
+use klog_client::GroupOffsets;
+use klog_registry::State;
+use klog_registry::records::Change;
 
 use crate::error::MirrorError;
 use crate::job::{MirrorJob, MirrorNote, Place, Side};
 use crate::skipped::Skipped;
-use crate::topic::{Groups, Partition, Piece, Positions, Topic};
+use crate::topic::{
+    DEAD_LETTER_TOPIC, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition,
+};
 use crate::{batches, cluster, folder};
 
 enum Reader {
@@ -16,10 +21,30 @@ enum Reader {
     Folder(folder::Reader),
 }
 
+impl Reader {
+    async fn read(
+        &mut self,
+        from: &Positions,
+        each: usize,
+        wait: Duration,
+    ) -> Result<Vec<Piece>, MirrorError> {
+        match self {
+            Reader::Cluster(reader) => reader.read(from, each, wait).await,
+            Reader::Folder(reader) => {
+                let pieces = reader.read(from, each)?;
+                if pieces.is_empty() {
+                    tokio::time::sleep(wait).await;
+                }
+                Ok(pieces)
+            }
+        }
+    }
+}
+
 /// Its callers see the names that the topics have on the target.
 pub struct Source<'a> {
     job: &'a MirrorJob,
-    side: Side,
+    pub side: Side,
     reader: Reader,
     /// The first offset at or after a time, by the partition's own name.
     offsets_at: BTreeMap<(Millis, Partition), i64>,
@@ -27,17 +52,17 @@ pub struct Source<'a> {
 
 impl<'a> Source<'a> {
     pub fn open(job: &'a MirrorJob, side: Side) -> Result<Source<'a>, MirrorError> {
-        let reader = match if side == Side::Source { &job.from } else { &job.to } {
+        let reader = match job.place(side) {
             Place::Cluster(client) => Reader::Cluster(cluster::Reader::new(client, side)),
             Place::Folder(path) => Reader::Folder(folder::Reader::open(path)?),
         };
         Ok(Source { job, side, reader, offsets_at: BTreeMap::new() })
     }
 
-    /// Lets a folder skip the batches that are damaged or missing, with a warning.
+    /// If the job accepts losses, lets a folder skip damaged and missing batches, with a warning.
     pub fn skip_damage(&mut self) {
         if let Reader::Folder(reader) = &mut self.reader {
-            reader.skips_damage = true;
+            reader.skips_damage = self.job.accept_loss;
         }
     }
 
@@ -49,14 +74,73 @@ impl<'a> Source<'a> {
         }
     }
 
+    /// The topic of the side's schema registry, if the side says so.
+    pub async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
+        match &self.reader {
+            Reader::Cluster(reader) => reader.registry_topic().await,
+            Reader::Folder(reader) => Ok(reader.registry_topic()),
+        }
+    }
+
+    /// Replays the topic of the side's registry, if there is one. Replaces the last survey.
+    pub async fn replay_registry(&mut self, state: &mut State) -> Result<(), MirrorError> {
+        let name = self.registry_topic().await?;
+        let is_it = |it: &str| it == name.as_deref().unwrap_or(TopicName::SCHEMAS);
+        let topics = match &mut self.reader {
+            Reader::Cluster(reader) => reader.topics(&is_it, &drop).await?,
+            Reader::Folder(reader) => reader.survey(&is_it)?.0,
+        };
+        let Some((partition, extent)) = topics.iter().flat_map(Topic::extents).next() else {
+            return Ok(());
+        };
+        let mut position = extent.start;
+        while position < extent.end {
+            let from = [(partition.clone(), position)].into();
+            for piece in self.reader.read(&from, ROUND_BYTES, Duration::from_millis(200)).await? {
+                for batch in &piece.batches {
+                    // A registry skips invalid records too.
+                    let changes = batches::decode(batch)?
+                        .into_iter()
+                        .filter_map(|it| Change::parse(&it.key?, it.value.as_deref()).ok()?);
+                    changes.for_each(|change| state.replay(change));
+                }
+                position = piece.next;
+            }
+        }
+        Ok(())
+    }
+
+    /// The size of a partition in a folder.
+    pub fn stored_bytes(&self, (topic, number): &Partition) -> Option<u64> {
+        let Reader::Folder(reader) = &self.reader else { return None };
+        reader.stored_bytes(&(self.job.source_name(topic).clone(), *number))
+    }
+
+    /// Asks for offsets that a survey lacks, as a cluster does not list hidden groups. The topics
+    /// have their own names. `None` if the group is hidden.
+    pub async fn confirm_offsets(
+        &self,
+        id: &str,
+        is_share: bool,
+    ) -> Result<Option<GroupOffsets>, MirrorError> {
+        match &self.reader {
+            Reader::Cluster(reader) => reader.offsets_of(id, is_share).await,
+            Reader::Folder(_) => Ok(Some(GroupOffsets::new())),
+        }
+    }
+
     /// The topics of the job as they are now, and on request the offsets of groups in them.
     pub async fn survey(
         &mut self,
         skipped: &mut Skipped,
     ) -> Result<(Vec<Topic>, Groups), MirrorError> {
-        let job = self.job;
+        let (job, registry) = (self.job, self.registry_topic().await?);
+        let registry = registry.as_deref().unwrap_or(TopicName::SCHEMAS);
         let is_skipped = |name: &str| {
-            skipped.has(name) || job.renames.get(name).is_some_and(|to| skipped.has(to))
+            let is_replaced = name == registry && job.registries.has_both();
+            is_replaced
+                || skipped.has(name)
+                || job.renames.get(name).is_some_and(|to| skipped.has(to))
         };
         let (mut topics, mut groups, hidden) =
             self.read_topics(&|name| job.selects(name) && !is_skipped(name)).await?;
@@ -65,6 +149,7 @@ impl<'a> Source<'a> {
         {
             return Err(MirrorError::NameTaken { topic: taken.name.clone() });
         }
+        topics.iter_mut().for_each(|topic| topic.holds_schemas = *topic.name == *registry);
         self.apply_times(&mut topics).await?;
         topics.iter_mut().for_each(|topic| topic.name = job.target_name(&topic.name).clone());
         for group in groups.values_mut() {
@@ -72,6 +157,11 @@ impl<'a> Source<'a> {
             let renamed =
                 offsets.map(|((topic, at), it)| ((job.target_name(&topic).clone(), at), it));
             group.offsets = renamed.collect();
+            if let Some(name) = group.configs.as_mut().and_then(|it| it.get_mut(DEAD_LETTER_TOPIC))
+                && let Some(new) = job.renames.get(name.as_str()).filter(|_| !job.is_one_cluster())
+            {
+                *name = new.to_string();
+            }
         }
         if !skipped.has_topics() {
             job.require_topics(&topics)?;
@@ -79,27 +169,43 @@ impl<'a> Source<'a> {
         Ok((topics, groups))
     }
 
-    /// The same for the copies of `topics`, on the target.
+    /// The same for the copies of `topics`, on the target. A folder adds the job's topics that the
+    /// source lacks: it is their only copy.
     pub async fn survey_copies(
         &mut self,
         topics: &[Topic],
         skipped: &mut Skipped,
     ) -> Result<(Vec<Topic>, Groups), MirrorError> {
         let names = std::collections::BTreeSet::from_iter(topics.iter().map(|it| it.name.as_str()));
-        let (copies, groups, hidden) = self.read_topics(&|name| names.contains(name)).await?;
+        let (job, is_folder) = (self.job, matches!(self.reader, Reader::Folder(_)));
+        let is_selected = |name: &str| {
+            names.contains(name) || is_folder && job.selects(name) && !skipped.has(name)
+        };
+        let (copies, groups, hidden) = self.read_topics(&is_selected).await?;
         self.note_hidden(hidden, skipped);
         Ok((copies, groups))
     }
 
     /// Says if the job asks for all topics, and the user may not see all.
-    pub async fn note_hidden_topics(&self) {
+    ///
+    /// # Errors
+    /// If the user then sees none.
+    pub async fn check_hidden_topics(
+        &self,
+        topics: &[Topic],
+        skipped: &Skipped,
+    ) -> Result<(), MirrorError> {
         let wants_all = self.job.patterns.is_empty() && self.job.renames.is_empty();
         if let Reader::Cluster(reader) = &self.reader
             && wants_all
             && reader.hides_topics().await
         {
+            if topics.is_empty() && !skipped.has_topics() && !self.job.follow {
+                return Err(MirrorError::NoTopics);
+            }
             (self.job.on_note)(MirrorNote::HiddenTopics);
         }
+        Ok(())
     }
 
     fn note_hidden(&self, groups: Vec<String>, skipped: &mut Skipped) {
@@ -133,8 +239,13 @@ impl<'a> Source<'a> {
 
     async fn apply_times(&mut self, topics: &mut [Topic]) -> Result<(), MirrorError> {
         let (since, until) = (self.job.since, self.job.until);
+        // The records of a time range may need schemas of any time.
+        let is_alone = topics.len() == 1;
+        let mut topics =
+            Vec::from_iter(topics.iter_mut().filter(|it| is_alone || !it.holds_schemas));
+        self.offsets_at.retain(|_, offset| *offset != i64::MAX);
         for time in since.into_iter().chain(until) {
-            let extents = || topics.iter().flat_map(Topic::extents);
+            let extents = || topics.iter().flat_map(|topic| topic.extents());
             let new =
                 extents().filter(|(key, _)| !self.offsets_at.contains_key(&(time, key.clone())));
             let new = Vec::from_iter(new);
@@ -150,7 +261,7 @@ impl<'a> Source<'a> {
                     .insert((time, key.clone()), found.get(&key).copied().unwrap_or(none));
             }
         }
-        for topic in topics {
+        for topic in &mut topics {
             for (number, extent) in (0..).zip(&mut topic.partitions) {
                 let at = |time: Option<Millis>| {
                     self.offsets_at.get(&(time?, (topic.name.clone(), number)))
@@ -171,22 +282,23 @@ impl<'a> Source<'a> {
         from: &Positions,
         wait: Duration,
     ) -> Result<Vec<Piece>, MirrorError> {
+        self.read_up_to(from, bytes_per_partition(from.len()), wait).await
+    }
+
+    /// The same with `each` bytes per partition, or one larger batch.
+    pub async fn read_up_to(
+        &mut self,
+        from: &Positions,
+        each: usize,
+        wait: Duration,
+    ) -> Result<Vec<Piece>, MirrorError> {
         let (job, is_source) = (self.job, self.side == Side::Source);
         let own = |name: &TopicName| if is_source { job.source_name(name) } else { name }.clone();
         let renamed = (!job.renames.is_empty()).then(|| {
             Positions::from_iter(from.iter().map(|((name, at), it)| ((own(name), *at), *it)))
         });
         let from = renamed.as_ref().unwrap_or(from);
-        let mut pieces = match &mut self.reader {
-            Reader::Cluster(reader) => reader.read(from, wait).await?,
-            Reader::Folder(reader) => {
-                let pieces = reader.read(from)?;
-                if pieces.is_empty() {
-                    tokio::time::sleep(wait).await;
-                }
-                pieces
-            }
-        };
+        let mut pieces = self.reader.read(from, each, wait).await?;
         for piece in pieces.iter_mut().filter(|_| is_source) {
             let end =
                 job.until.and_then(|time| self.offsets_at.get(&(time, piece.partition.clone())));

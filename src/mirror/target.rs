@@ -1,9 +1,11 @@
 //! The side of a mirror that is written: a cluster or a folder.
 
-use crate::cluster::{self, RefusedGroups};
+use klog_base::TopicName;
+
+use crate::cluster::{self, Limits, RefusedGroups};
 use crate::error::MirrorError;
 use crate::folder;
-use crate::job::{MirrorJob, OnNote, Place};
+use crate::job::{MirrorJob, Place};
 use crate::source::Source;
 use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic};
 
@@ -71,7 +73,29 @@ impl Target {
     pub fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
         match self {
             Target::Cluster(writer) => writer.translate(partition, offset),
-            Target::Folder(writer) => writer.has(partition).then_some(offset),
+            Target::Folder(writer) => writer.origin(partition).map(|_| offset),
+        }
+    }
+
+    /// A folder has none.
+    pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
+        let Target::Cluster(writer) = self else { return None };
+        writer.limits(topic)
+    }
+
+    /// The source's offset at which the copy began, if the target still knows it.
+    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+        match self {
+            Target::Cluster(writer) => writer.origin(partition),
+            Target::Folder(writer) => writer.origin(partition),
+        }
+    }
+
+    /// Whether an offset that the target has for this group began as a copy.
+    pub fn has_copied(&self, group: &str, partition: &Partition) -> bool {
+        match self {
+            Target::Cluster(writer) => writer.has_committed(group, partition),
+            Target::Folder(_) => true,
         }
     }
 
@@ -95,13 +119,13 @@ impl Target {
     pub async fn store_groups(
         &mut self,
         groups: &Groups,
-        on_note: &OnNote,
+        topics: &[Topic],
+        job: &MirrorJob,
     ) -> Result<RefusedGroups, MirrorError> {
         match self {
-            Target::Cluster(writer) => writer.commit_groups(groups, on_note).await,
+            Target::Cluster(writer) => writer.commit_groups(groups, topics, job).await,
             Target::Folder(writer) => {
-                writer.store_groups(groups)?;
-                Ok(RefusedGroups::default())
+                Ok(writer.store_groups(groups, topics, job.reads_cluster())?)
             }
         }
     }

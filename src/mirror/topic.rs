@@ -24,6 +24,9 @@ pub const CARRIED: [&str; 7] = [
     "retention.ms",
 ];
 
+/// A config of share groups.
+pub const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+
 /// A topic of the source.
 #[derive(Clone, Debug)]
 pub struct Topic {
@@ -37,6 +40,10 @@ pub struct Topic {
     pub inherited: BTreeMap<String, String>,
     /// Whether records may be missing between others. True if the configs do not say.
     pub may_be_compacted: bool,
+    /// Whether a schema registry keeps its state in the topic.
+    pub holds_schemas: bool,
+    /// When the offsets of its groups were read from their cluster, if that is known.
+    pub groups_ms: Option<i64>,
     pub partitions: Vec<Extent>,
 }
 
@@ -95,10 +102,23 @@ pub type Positions = BTreeMap<Partition, i64>;
 pub struct Group {
     pub is_share: bool,
     pub offsets: GroupOffsets,
+    /// The configs that are set on a share group; `None` if they are unknown.
+    pub configs: Option<BTreeMap<String, String>>,
+}
+
+impl Group {
+    /// Whether Apache Kafka has this config too.
+    pub(crate) fn is_portable(key: &str) -> bool {
+        !key.starts_with("klog.")
+    }
 }
 
 /// By id.
 pub type Groups = BTreeMap<String, Group>;
+
+pub fn has_offset(groups: &Groups, id: &str, partition: &Partition) -> bool {
+    groups.get(id).is_some_and(|group| group.offsets.contains_key(partition))
+}
 
 /// Consecutive committed batches of a partition, with the offsets of the source.
 #[derive(Debug)]

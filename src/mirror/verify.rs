@@ -12,11 +12,11 @@ use crate::batches;
 use crate::error::MirrorError;
 use crate::job::{MirrorJob, Side};
 use crate::retries::Retries;
-use crate::schemas::Schemas;
+use crate::schemas::{Purpose, Schemas};
 use crate::skipped::Skipped;
 use crate::source::Source;
 use crate::target::{Access, Target};
-use crate::topic::{Extent, Groups, Partition, Topic, now_ms};
+use crate::topic::{Extent, Group, Groups, Partition, Topic, has_offset, now_ms};
 
 /// Receives the topic and the bytes of each read.
 type OnRead<'a> = &'a (dyn Fn(&TopicName, u64) + Sync);
@@ -74,18 +74,27 @@ async fn compare(
     let mut source = Source::open(job, Side::Source)?;
     let mut state = Target::open(job, &source, Access::Inspect).await?;
     let (topics, groups) = source.survey(skipped).await?;
-    source.note_hidden_topics().await;
+    if topics.is_empty() && !skipped.has_topics() {
+        return Err(MirrorError::NoTopics);
+    }
+    source.check_hidden_topics(&topics, skipped).await?;
     let positions = state.prepare(&topics, job).await?;
     let mut target = Source::open(job, Side::Target)?;
     let (copies, copied_groups) = target.survey_copies(&topics, skipped).await?;
     let groups = state.translate_groups(groups);
-    let mut schemas = Schemas::new(job, Access::Inspect, &topics);
+    let mut schemas = Schemas::new(job, Purpose::Verify);
+    schemas.on_survey(&topics).await?;
     for topic in &topics {
         if compared.iter().any(|row| row.topic == *topic.name) {
             continue;
         }
         let mut row = Compared { topic: topic.name.to_string(), ..Compared::default() };
         let copy = copies.iter().find(|copy| copy.name == topic.name);
+        let compacts = |it: &Topic| it.may_be_compacted && it.configs.is_some();
+        if copy.is_some_and(compacts) && !topic.has_policy("compact") && !job.accept_loss {
+            row.differs(|| "only the target compacts the topic".to_owned());
+        }
+        let before = |ms: Option<i64>| ms.map_or(i64::MIN, |ms| now_ms().saturating_sub(ms));
         for (at, (partition, extent)) in topic.extents().enumerate() {
             let copy = copy.and_then(|copy| Some((copy, *copy.partitions.get(at)?)));
             let Some((copy, copied)) = copy else {
@@ -103,7 +112,8 @@ async fn compare(
                 original: Records::new(&mut source, topic, &partition, extent, on_read),
                 copy: Records::new(&mut target, copy, &partition, copied, on_read),
                 state: &state,
-                expired_before: expiry.map_or(i64::MIN, |ms| now_ms().saturating_sub(ms)),
+                expired_before: before(expiry),
+                expiring_before: before(state.limits(&topic.name).and_then(|it| it.retention_ms)),
                 unexplained: Unexplained::default(),
             };
             pair.original.schemas = Some(&mut schemas);
@@ -114,15 +124,68 @@ async fn compare(
                 row.detail.get_or_insert_with(|| format!("partition {at} has an open transaction"));
             }
         }
-        compare_groups(topic, &groups, &copied_groups, &mut row);
-        compared.push(row);
+        for ((_, at), extra) in copy.iter().flat_map(|it| it.extents()).skip(topic.partitions.len())
+        {
+            if extra.start < extra.high_watermark {
+                row.differs(|| format!("only the target has records in partition {at}"));
+            }
+        }
+        compare_groups(topic, &groups, &copied_groups, &state, &mut row);
+        compared.extend((!schemas.holds_back(&topic.name)).then_some(row));
     }
-    Ok(())
+    for copy in copies.iter().filter(|copy| topics.iter().all(|it| it.name != copy.name)) {
+        if compared.iter().all(|row| row.topic != *copy.name) {
+            compared.push(read_through(&mut target, copy, on_read).await?);
+        }
+    }
+    schemas.outage().map_or(Ok(()), Err)
 }
 
-fn compare_groups(topic: &Topic, wanted: &Groups, found: &Groups, row: &mut Compared) {
+/// Checks the batches of a topic that only the target has.
+async fn read_through(
+    target: &mut Source<'_>,
+    topic: &Topic,
+    on_read: OnRead<'_>,
+) -> Result<Compared, MirrorError> {
+    let detail = Some("only the folder has the topic".to_owned());
+    let mut row = Compared { topic: topic.name.to_string(), detail, ..Compared::default() };
+    for (partition, extent) in topic.extents() {
+        let mut records = Records::new(target, topic, &partition, extent, on_read);
+        while records.next().await?.is_some() {
+            row.cleaned += 1;
+        }
+    }
+    Ok(row)
+}
+
+fn compare_groups(
+    topic: &Topic,
+    wanted: &Groups,
+    found: &Groups,
+    state: &Target,
+    row: &mut Compared,
+) {
+    for (id, group) in found {
+        for partition in group.offsets.keys().filter(|(of, _)| *of == topic.name) {
+            // Other groups are the target's own.
+            let is_shared = wanted.contains_key(id) || state.has_copied(id, partition);
+            if is_shared && !has_offset(wanted, id, partition) {
+                let number = partition.1;
+                row.differs(|| {
+                    format!("only the target has an offset of group {id} in partition {number}")
+                });
+            }
+        }
+    }
     for (id, group) in wanted {
         let copy = found.get(id).filter(|copy| copy.is_share == group.is_share);
+        if let Some(copy) = copy.filter(|_| group.offsets.keys().any(|(of, _)| *of == topic.name)) {
+            for (key, _) in group.configs.iter().flatten().filter(|it| Group::is_portable(it.0)) {
+                if !copy.configs.as_ref().is_some_and(|own| own.contains_key(key)) {
+                    row.differs(|| format!("the target lacks or hides {key} of group {id}"));
+                }
+            }
+        }
         for (partition, committed) in group.offsets.iter().filter(|((of, _), _)| *of == topic.name)
         {
             let found = copy.and_then(|it| it.offsets.get(partition)).map(|it| it.offset);
@@ -190,6 +253,8 @@ struct Pair<'a, 'job> {
     state: &'a Target,
     /// The user accepts that the target has deleted older records, which the source will delete too.
     expired_before: i64,
+    /// The target's retention will delete older records, which the source keeps.
+    expiring_before: i64,
     unexplained: Unexplained,
 }
 
@@ -204,7 +269,10 @@ impl Pair<'_, '_> {
         let is_cut = source.has_policy("delete") || start > self.original.extent.start;
         let (first_shared, shared_end) =
             (if is_cut { translate(start) } else { 0 }, translate(end));
-        let are_compacted = source.has_policy("compact") && self.copy.topic.may_be_compacted;
+        // Hidden configs explain no missing record.
+        let are_compacted = source.configs.is_some()
+            && source.has_policy("compact")
+            && self.copy.topic.may_be_compacted;
         let mut copy = self.copy.next().await?;
         loop {
             let original = self.original.next().await?;
@@ -236,6 +304,9 @@ impl Pair<'_, '_> {
                 Some(found) => {
                     self.unexplained.explain(&original, row);
                     match (Record { offset: at, ..found }) == original {
+                        true if (0..self.expiring_before).contains(&original.timestamp) => {
+                            row.differs(|| format!("retention.ms of the target will delete offset {at} of partition {number}"));
+                        }
                         true => row.equal += 1,
                         false => {
                             row.differs(|| format!("offset {at} of partition {number} differs"))
@@ -298,7 +369,16 @@ impl<'a, 'job> Records<'a, 'job> {
                 return Ok(Some(record).filter(|record| record.offset < self.extent.end));
             }
             if let Some(batch) = self.batches.pop_front() {
-                self.records = batches::decode(&batch)?.into_iter();
+                let records =
+                    batches::decode(&batch).map_err(|source| MirrorError::Unreadable {
+                        partition: self.partition.clone(),
+                        side: self.side.side,
+                        source,
+                    })?;
+                if let Some(schemas) = &mut self.schemas {
+                    schemas.examine(&self.topic.name, &records).await?;
+                }
+                self.records = records.into_iter();
                 continue;
             }
             if self.position >= self.extent.end {
@@ -306,9 +386,6 @@ impl<'a, 'job> Records<'a, 'job> {
             }
             let from = [(self.partition.clone(), self.position)].into();
             let pieces = self.side.read(&from, Duration::from_millis(200)).await?;
-            if let Some(schemas) = &mut self.schemas {
-                schemas.carry(&pieces).await?;
-            }
             for piece in pieces {
                 (self.on_read)(&self.topic.name, piece.bytes());
                 self.position = piece.next;

@@ -206,6 +206,11 @@ impl State {
         self.versions.len()
     }
 
+    /// A record for each version, with soft-deleted ones.
+    pub fn snapshot(&self) -> impl Iterator<Item = Change> {
+        self.all().map(|it| it.to_change(it.deleted))
+    }
+
     /// The highest id that a schema has had.
     pub fn highest_id(&self) -> i32 {
         self.highest_id

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 
 use klog_base::TopicName;
 use klog_client::{ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource};
+use klog_record::Batch;
 
 use super::state::link_entry;
-use super::topics::configs_of;
+use super::topics::{Defaults, configs_of};
 use super::writer::Writer;
 use crate::error::{MirrorError, Step};
 use crate::job::{MirrorJob, MirrorNote};
-use crate::topic::Topic;
+use crate::topic::{Topic, now_ms};
 
 /// A topic with these accepts records without a key, and deletes nothing.
 const KEEP_ALL: [(&str, &str); 3] =
@@ -23,6 +24,19 @@ pub struct Limits {
     pub batch_bytes: usize,
     /// Set if older records would vanish from the target although the source keeps them.
     pub retention_ms: Option<i64>,
+    /// The same for the size of a partition.
+    pub retention_bytes: Option<u64>,
+}
+
+impl Limits {
+    pub fn check_age(&self, topic: &TopicName, batches: &[Batch]) -> Result<(), MirrorError> {
+        let Some(retention_ms) = self.retention_ms else { return Ok(()) };
+        let expired = 0..now_ms().saturating_sub(retention_ms);
+        match batches.iter().any(|batch| expired.contains(&batch.header().max_timestamp)) {
+            true => Err(MirrorError::WouldExpire { topic: topic.clone(), retention_ms }),
+            false => Ok(()),
+        }
+    }
 }
 
 fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
@@ -36,6 +50,10 @@ fn is_lower(limit: &str, other: &str) -> bool {
 }
 
 impl Writer {
+    pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
+        self.limits.get(topic).copied()
+    }
+
     /// Finds the limits of the topics, and notes the differences that change what consumers see.
     pub(super) async fn read_configs(
         &mut self,
@@ -43,16 +61,24 @@ impl Writer {
         job: &MirrorJob,
     ) -> Result<(), MirrorError> {
         let all = configs_of(&self.leaders).await?;
+        // A dry run has not created its topics.
+        let mut defaults = BTreeMap::new();
+        let is_missing = |topic: &&Topic| !self.leaders.topics.contains_key(&topic.name);
+        if let Some(topic) = topics.iter().filter(is_missing).find(|it| it.inherited.is_empty()) {
+            defaults = Defaults::of(&self.leaders, &topic.name).await?.configs;
+        }
         for topic in topics {
             let name = &topic.name;
-            let Some(found) = self.leaders.topics.get(name) else { continue };
-            let (original, target) = (topic.partitions.len(), found.partitions.len());
+            let target = self.leaders.topics.get(name).map_or(0, |it| it.partitions.len());
+            let original = topic.partitions.len();
             if target > original {
                 (job.on_note)(MirrorNote::MorePartitions { topic: name.clone(), original, target });
             }
             // A topic whose configs are hidden probably has those that the mirror gave it.
-            let of_target =
-                |key| all.get(name).map_or(topic.config(key), |entries| value(entries, key));
+            let of_target = |key: &str| match all.get(name) {
+                Some(entries) => value(entries, key),
+                None => topic.config(key).or(defaults.get(key).map(String::as_str)),
+            };
             if all.contains_key(name)
                 && of_target("message.timestamp.type") == Some("LogAppendTime")
             {
@@ -77,17 +103,24 @@ impl Writer {
             }
             let deletes =
                 of_target("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
-            let retention_ms =
-                of_target("retention.ms").and_then(|it| it.parse().ok()).filter(|ms| {
-                    // A source that deletes them too only waits for its next segment.
-                    let is_alike =
-                        job.reads_cluster() && topic.retention_ms().is_some_and(|own| own <= *ms);
-                    *ms >= 0 && deletes && !is_alike && !job.accept_loss
-                });
+            let limit = |key| {
+                let limit = of_target(key).filter(|_| deletes && !job.accept_loss)?;
+                // A source that deletes them too only waits for its next segment.
+                let is_alike = job.reads_cluster()
+                    && topic.has_policy("delete")
+                    && topic.config(key).is_some_and(|own| !is_lower(limit, own));
+                limit.parse::<i64>().ok().filter(|limit| *limit >= 0 && !is_alike)
+            };
+            let retention_ms = limit("retention.ms");
+            let retention_bytes = limit("retention.bytes").map(i64::unsigned_abs);
             let batch_bytes = of_target("max.message.bytes").and_then(|it| it.parse().ok());
             self.limits.insert(
                 name.clone(),
-                Limits { batch_bytes: batch_bytes.unwrap_or(usize::MAX), retention_ms },
+                Limits {
+                    batch_bytes: batch_bytes.unwrap_or(usize::MAX),
+                    retention_ms,
+                    retention_bytes,
+                },
             );
         }
         Ok(())

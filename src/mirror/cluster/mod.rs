@@ -5,10 +5,12 @@ mod groups;
 mod leaders;
 mod reader;
 mod sender;
+mod share_configs;
 mod state;
 mod topics;
 mod writer;
 
+pub use configs::Limits;
 pub use groups::{GroupRefusal, RefusedGroups};
 pub use reader::Reader;
 pub use state::{StateFault, state_topic};

@@ -1,9 +1,10 @@
 //! Reads the topics, committed batches and groups of a cluster.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
-use klog_base::{Millis, TopicName};
-use klog_client::{Client, ConfigSource, Isolation, OffsetSpec};
+use klog_base::{ErrorCode, Millis, TopicName};
+use klog_client::{Client, ConfigResource, ConfigSource, GroupOffsets, Isolation, OffsetSpec};
 
 use super::groups::read_groups;
 use super::leaders::Leaders;
@@ -11,16 +12,18 @@ use super::topics::configs_of;
 use crate::batches::committed;
 use crate::error::{MirrorError, Step, failed, is_denied};
 use crate::job::{MirrorNote, OnNote, Side};
-use crate::topic::{CARRIED, Groups, Piece, Positions, Topic, bytes_per_partition, in_turn};
+use crate::topic::{CARRIED, Groups, Piece, Positions, Topic, in_turn, now_ms};
 
 pub struct Reader {
     leaders: Leaders,
     round: usize,
+    /// The answer of [`Self::registry_topic`].
+    registry_topic: OnceLock<Option<String>>,
 }
 
 impl Reader {
     pub fn new(client: &Client, side: Side) -> Reader {
-        Reader { leaders: Leaders::new(client, side), round: 0 }
+        Reader { leaders: Leaders::new(client, side), round: 0, registry_topic: OnceLock::new() }
     }
 
     pub fn cluster_id(&self) -> String {
@@ -69,10 +72,50 @@ impl Reader {
                 configs: own,
                 inherited,
                 may_be_compacted: policy.is_none_or(|policy| policy.contains("compact")),
+                holds_schemas: false,
+                groups_ms: Some(now_ms()),
                 partitions: all.map(|(_, extent)| *extent).collect(),
             });
         }
         Ok(topics)
+    }
+
+    /// `None` if the brokers are not klog's, or hide their configs.
+    pub async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
+        if let Some(known) = self.registry_topic.get() {
+            return Ok(known.clone());
+        }
+        let admin = &self.leaders.admin;
+        let asked = async {
+            let brokers = admin.describe_cluster().await?.brokers;
+            let one = brokers.first().map(|it| ConfigResource::Broker(Some(it.id)));
+            admin.describe_configs(one.as_slice(), false).await?.pop().map(|it| it.1).transpose()
+        };
+        let entries = match asked.await {
+            Err(error) if error.retriable() => {
+                return Err(Step::ReadConfigs(self.leaders.side).retried(error));
+            }
+            entries => entries.ok().flatten().unwrap_or_default(),
+        };
+        let named = entries.into_iter().find(|it| it.name == "klog.schema.registry.topic");
+        Ok(self.registry_topic.get_or_init(|| named?.value).clone())
+    }
+
+    /// `None` if the client may not describe the group.
+    pub async fn offsets_of(
+        &self,
+        id: &str,
+        is_share: bool,
+    ) -> Result<Option<GroupOffsets>, MirrorError> {
+        let read = read_groups(&self.leaders.admin, vec![(id.to_owned(), is_share)]).await.pop();
+        match read.map(|(_, group)| group).transpose() {
+            Ok(group) => Ok(group.map(|it| it.offsets)),
+            Err(error) if is_denied(&error) => Ok(None),
+            Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => {
+                Ok(Some(GroupOffsets::new()))
+            }
+            Err(error) => Err(Step::ReadGroups(self.leaders.side).failed(error)),
+        }
     }
 
     pub async fn hides_topics(&self) -> bool {
@@ -102,10 +145,11 @@ impl Reader {
     pub async fn read(
         &mut self,
         from: &Positions,
+        each: usize,
         wait: Duration,
     ) -> Result<Vec<Piece>, MirrorError> {
         self.round += 1;
-        let (order, each) = (in_turn(from, self.round), bytes_per_partition(from.len()));
+        let order = in_turn(from, self.round);
         let mut pieces = Vec::new();
         for fetched in self.leaders.fetch(order, each, Isolation::ReadCommitted, wait).await? {
             let partition = fetched.partition;

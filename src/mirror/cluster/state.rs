@@ -37,6 +37,9 @@ pub struct Link {
     /// The topic's own configs that the mirror has replaced, and has yet to restore.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub replaced: BTreeMap<String, Option<String>>,
+    /// When the copied offsets of groups were read from their cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub groups_ms: Option<i64>,
 }
 
 /// A key of the state with its new value; `None` removes the key.

@@ -81,7 +81,7 @@ pub async fn create_missing(
 /// The settings of a new topic on the target. A user without describe-configs sees none.
 pub struct Defaults {
     replicas: Option<usize>,
-    configs: BTreeMap<String, String>,
+    pub configs: BTreeMap<String, String>,
     brokers: usize,
 }
 

@@ -26,7 +26,7 @@ use crate::error::{MirrorError, Step, Transient, failed, refused};
 use crate::job::{MirrorJob, Side};
 use crate::offset_map::OffsetMap;
 use crate::target::Access;
-use crate::topic::{Extent, Partition, Piece, Positions, Topic, now_ms};
+use crate::topic::{Extent, Partition, Piece, Positions, Topic};
 
 pub struct Writer {
     pub(super) leaders: Leaders,
@@ -37,6 +37,8 @@ pub struct Writer {
     /// Partitions whose end was found to be the mirror's, since the target was opened.
     checked: BTreeSet<Partition>,
     pub(super) commits: Commits,
+    /// Whether groups were committed since the target was opened.
+    pub(super) has_committed_groups: bool,
     pub(super) limits: BTreeMap<TopicName, Limits>,
     /// Batches whose offsets are stored, and that are not sent yet.
     planned: Vec<Outgoing>,
@@ -58,6 +60,7 @@ impl Writer {
             maps,
             checked: BTreeSet::new(),
             commits,
+            has_committed_groups: false,
             limits: BTreeMap::new(),
             planned: Vec::new(),
             sender: Sender::default(),
@@ -71,6 +74,10 @@ impl Writer {
     pub fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
         let map = self.maps.get(partition).filter(|_| self.checked.contains(partition))?;
         Some(map.target_of(offset))
+    }
+
+    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+        self.maps.get(partition).filter(|_| self.checked.contains(partition))?.origin()
     }
 
     /// Refuses a topic that is its own source, and one that has lost the id in `known`: a mirror
@@ -196,6 +203,7 @@ impl Writer {
             target_id,
             producer_id,
             replaced: BTreeMap::new(),
+            groups_ms: None,
         };
         entries.push(link_entry(name, &link));
         self.links.insert(name.clone(), link);
@@ -302,12 +310,7 @@ impl Writer {
             };
             let (offset, producer_id) = (map.target_end(), link.producer_id);
             let limits = self.limits.get(&partition.0);
-            if let Some(retention_ms) = limits.and_then(|it| it.retention_ms) {
-                let expired = 0..now_ms().saturating_sub(retention_ms);
-                if batches.iter().any(|batch| expired.contains(&batch.header().max_timestamp)) {
-                    return Err(MirrorError::WouldExpire { topic: partition.0, retention_ms });
-                }
-            }
+            limits.map_or(Ok(()), |it| it.check_age(&partition.0, &batches))?;
             let limit = limits.map_or(usize::MAX, |it| it.batch_bytes);
             let batches = repack(batches, limit, |first, count| map.push(first, count)).map_err(
                 |source| MirrorError::Unreadable {

@@ -6,11 +6,12 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use klog_base::{TopicId, TopicName, decode_text};
+use klog_client::CommittedOffset;
 use serde::{Deserialize, Serialize};
 
 use super::error::{FolderError, ManifestFault, cannot};
 use super::private_file;
-use crate::topic::{Partition, named};
+use crate::topic::{Group, Groups, Partition, named};
 
 pub const FILE: &str = "mirror.json";
 pub const NEXT_FILE: &str = "mirror.json.next";
@@ -27,6 +28,12 @@ pub struct Manifest {
     pub groups: BTreeMap<String, BTreeMap<String, BTreeMap<i32, StoredOffset>>>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub share_groups: BTreeSet<String>,
+    /// The configs of the share groups, as far as the mirror was allowed to read them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub share_configs: BTreeMap<String, BTreeMap<String, String>>,
+    /// The topic that holds the state of a schema registry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub registry_topic: Option<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -39,6 +46,9 @@ pub struct StoredTopic {
     /// The retention and the limits that the topic had from the defaults of its brokers.
     #[serde(default)]
     pub inherited: BTreeMap<String, String>,
+    /// When the offsets of its groups were read from their cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub groups_ms: Option<i64>,
     pub partitions: Vec<StoredPartition>,
 }
 
@@ -70,21 +80,55 @@ pub fn segment_path(folder: &Path, partition: &Partition, base_offset: i64) -> P
     folder.join(named(partition)).join(format!("{base_offset:020}.log"))
 }
 
+/// `None` if the file is missing.
+pub fn read_file<T>(
+    path: PathBuf,
+    parse: fn(&[u8]) -> Result<T, ManifestFault>,
+) -> Result<Option<T>, FolderError> {
+    let bytes = match fs::read(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        bytes => bytes.map_err(cannot("read", &path))?,
+    };
+    let parsed = parse(&bytes);
+    parsed.map(Some).map_err(|source| FolderError::InvalidManifest { path, source })
+}
+
+/// A power loss leaves the old or the new file.
+pub fn replace_file(
+    folder: &Path,
+    name: &str,
+    content: &impl Serialize,
+) -> Result<(), FolderError> {
+    let (next, path) = (folder.join(NEXT_FILE), folder.join(name));
+    let write = || {
+        let mut text = serde_json::to_vec_pretty(content)?;
+        text.push(b'\n');
+        let mut file = private_file().truncate(true).open(&next)?;
+        file.write_all(&text)?;
+        file.sync_all()?;
+        fs::rename(&next, &path)?;
+        File::open(folder)?.sync_all()
+    };
+    write().map_err(cannot("write", &path))
+}
+
 impl Manifest {
     pub fn new(cluster_id: String) -> Manifest {
-        let (topics, groups, share_groups) = Default::default();
-        Manifest { format: FORMAT, cluster_id, topics, groups, share_groups }
+        let (topics, groups, share_groups, share_configs) = Default::default();
+        Manifest {
+            format: FORMAT,
+            cluster_id,
+            topics,
+            groups,
+            share_groups,
+            share_configs,
+            registry_topic: None,
+        }
     }
 
     /// `None` if the folder has no manifest.
     pub fn read(folder: &Path) -> Result<Option<Manifest>, FolderError> {
-        let path = folder.join(FILE);
-        let bytes = match fs::read(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            bytes => bytes.map_err(cannot("read", &path))?,
-        };
-        let parsed = Manifest::parse(&bytes);
-        parsed.map(Some).map_err(|source| FolderError::InvalidManifest { path, source })
+        read_file(folder.join(FILE), Manifest::parse)
     }
 
     fn parse(bytes: &[u8]) -> Result<Manifest, ManifestFault> {
@@ -112,19 +156,26 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// Replaces the file, so that a power loss leaves the old or the new one.
     pub fn write(&self, folder: &Path) -> Result<(), FolderError> {
-        let (next, path) = (folder.join(NEXT_FILE), folder.join(FILE));
-        let write = || {
-            let mut text = serde_json::to_vec_pretty(self)?;
-            text.push(b'\n');
-            let mut file = private_file().truncate(true).open(&next)?;
-            file.write_all(&text)?;
-            file.sync_all()?;
-            fs::rename(&next, &path)?;
-            File::open(folder)?.sync_all()
-        };
-        write().map_err(cannot("write", &path))
+        replace_file(folder, FILE, self)
+    }
+
+    pub fn to_groups(&self) -> Result<Groups, FolderError> {
+        let mut groups = Groups::new();
+        for (group, of_topics) in &self.groups {
+            let Group { is_share, offsets, configs } = groups.entry(group.clone()).or_default();
+            *is_share = self.share_groups.contains(group);
+            *configs = self.share_configs.get(group).cloned();
+            for (topic, partitions) in of_topics {
+                for (number, stored) in partitions {
+                    let metadata = stored.metadata.clone();
+                    let committed =
+                        CommittedOffset { metadata, ..CommittedOffset::at(stored.offset) };
+                    offsets.insert((TopicName::new(topic)?, *number), committed);
+                }
+            }
+        }
+        Ok(groups)
     }
 
     pub fn partition(&self, (topic, number): &Partition) -> Option<&StoredPartition> {

@@ -6,10 +6,12 @@
 mod error;
 mod manifest;
 mod reader;
+mod subjects;
 mod writer;
 
 pub use error::{FolderError, ManifestFault, SegmentFault};
 pub use reader::Reader;
+pub use subjects::{Subjects, Versions, read_subjects, write_subjects};
 pub use writer::Writer;
 
 /// Options that create a file for its owner alone, and follow no link.

@@ -7,17 +7,14 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use klog_base::{Millis, TopicId, TopicName};
-use klog_client::CommittedOffset;
+use klog_record::layout::ATTRIBUTES_AT;
 use klog_record::{Batch, BatchHeader, HEADER_LEN};
 
 use super::error::{FolderError, SegmentFault};
 use super::manifest::{Manifest, Segment, segment_path};
 use crate::batches::{committed, decode};
 use crate::error::MirrorError;
-use crate::topic::{
-    Extent, Group, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition,
-    in_turn,
-};
+use crate::topic::{Extent, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, in_turn};
 
 /// Where a read has ended.
 #[derive(Clone, Copy)]
@@ -59,6 +56,15 @@ impl Reader {
         self.manifest.cluster_id.clone()
     }
 
+    pub fn registry_topic(&self) -> Option<String> {
+        self.manifest.registry_topic.clone()
+    }
+
+    pub fn stored_bytes(&self, partition: &Partition) -> Option<u64> {
+        let segments = &self.manifest.partition(partition)?.segments;
+        Some(segments.iter().map(|it| it.bytes).fold(0, u64::saturating_add))
+    }
+
     pub fn survey(
         &mut self,
         is_selected: &dyn Fn(&str) -> bool,
@@ -75,6 +81,8 @@ impl Reader {
                 inherited: stored.inherited.clone(),
                 // Nothing removes records from a folder.
                 may_be_compacted: false,
+                holds_schemas: false,
+                groups_ms: stored.groups_ms,
                 partitions: partitions.map(|it| Extent::new(it.start, it.end, it.end)).collect(),
             };
             topic
@@ -83,20 +91,7 @@ impl Reader {
                 .try_for_each(|(key, _)| self.manifest.check_segments(&self.folder, &key))?;
             topics.push(topic);
         }
-        let mut groups = Groups::new();
-        for (group, of_topics) in &self.manifest.groups {
-            let Group { is_share, offsets } = groups.entry(group.clone()).or_default();
-            *is_share = self.manifest.share_groups.contains(group);
-            for (topic, partitions) in of_topics {
-                for (number, stored) in partitions {
-                    let metadata = stored.metadata.clone();
-                    let committed =
-                        CommittedOffset { metadata, ..CommittedOffset::at(stored.offset) };
-                    offsets.insert((TopicName::new(topic)?, *number), committed);
-                }
-            }
-        }
-        Ok((topics, groups))
+        Ok((topics, self.manifest.to_groups()?))
     }
 
     /// The first offset at or after `time`, in the partitions that have one.
@@ -126,16 +121,14 @@ impl Reader {
         Ok(found)
     }
 
-    pub fn read(&mut self, from: &Positions) -> Result<Vec<Piece>, FolderError> {
+    pub fn read(&mut self, from: &Positions, each: usize) -> Result<Vec<Piece>, FolderError> {
         self.round += 1;
         let (mut pieces, mut bytes) = (Vec::new(), 0);
         for (partition, position) in in_turn(from, self.round) {
             if bytes >= ROUND_BYTES as u64 {
                 break;
             }
-            if let Some(piece) =
-                self.read_one(partition, *position, bytes_per_partition(from.len()))?
-            {
+            if let Some(piece) = self.read_one(partition, *position, each)? {
                 bytes += piece.bytes();
                 pieces.push(piece);
             }
@@ -202,8 +195,12 @@ fn read_batches(
     let damaged = |at: usize, source| SegmentFault::Header { byte: start + at as u64, source };
     let mut head = [0; HEADER_LEN];
     file.read_exact_at(&mut head, start)?;
-    let first = BatchHeader::parse(&head).map_err(|error| damaged(0, Some(error)))?.size_in_bytes();
-    let mut bytes = vec![0; most.max(first).min(left)];
+    let first = BatchHeader::parse(&head).map_err(|error| damaged(0, Some(error)))?;
+    let size = first.size_in_bytes();
+    if size > left || size > ROUND_BYTES && checksum(&file, start, size)? != first.crc {
+        return Err(damaged(0, None));
+    }
+    let mut bytes = vec![0; most.max(size).min(left)];
     file.read_exact_at(&mut bytes, start)?;
     // No checksum covers offsets and lengths, and a wrong one would drop records silently.
     let mut next = if start == 0 { segment.base_offset } else { mark.floor };
@@ -226,6 +223,17 @@ fn read_batches(
     let (batches, offset) = committed(bytes.into(), mark.offset, Vec::new())?;
     (mark.offset, mark.byte, mark.floor) = (offset, start + whole as u64, next);
     Ok(batches)
+}
+
+/// The checksum of a batch, read in parts: a damaged length must not decide about an allocation.
+fn checksum(file: &File, start: u64, size: usize) -> std::io::Result<u32> {
+    const PART: usize = 256 << 10;
+    let mut buffer = vec![0; PART];
+    (ATTRIBUTES_AT..size).step_by(PART).try_fold(0, |crc, at| {
+        let part = &mut buffer[..PART.min(size - at)];
+        file.read_exact_at(part, start + at as u64)?;
+        Ok(crc32c::crc32c_append(crc, part))
+    })
 }
 
 /// Reads the first intact batch from the bookmark on, and warns of the bytes before it.

@@ -1,12 +1,13 @@
 //! Appends batches to the segments of a folder, and commits them with the manifest.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, BufWriter, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use klog_base::TopicName;
 use klog_record::{Batch, BatchProducer, HEADER_LEN};
 
 use super::error::{FolderError, cannot};
@@ -15,8 +16,9 @@ use super::manifest::{
 };
 use super::private_file;
 use crate::batches::header_of;
+use crate::cluster::{GroupRefusal, RefusedGroups};
 use crate::target::Access;
-use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic, named};
+use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic, has_offset, named};
 
 /// Bounds the bytes that a reader skips when it starts in the middle.
 const SEGMENT_BYTES: u64 = 256 << 20;
@@ -34,6 +36,8 @@ pub struct Writer {
     unsynced: BTreeSet<PathBuf>,
     /// The time of the first change since the last commit.
     changed: Option<Instant>,
+    /// Whether groups were stored since the folder was opened.
+    has_stored_groups: bool,
 }
 
 impl Writer {
@@ -55,11 +59,19 @@ impl Writer {
             }
         };
         let (checked, unsynced) = (BTreeSet::new(), BTreeSet::new());
-        Ok(Writer { folder: folder.to_owned(), manifest, lock, checked, unsynced, changed: None })
+        Ok(Writer {
+            folder: folder.to_owned(),
+            manifest,
+            lock,
+            checked,
+            unsynced,
+            changed: None,
+            has_stored_groups: false,
+        })
     }
 
-    pub fn has(&self, partition: &Partition) -> bool {
-        self.manifest.partition(partition).is_some()
+    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+        self.manifest.partition(partition).map(|it| it.start)
     }
 
     pub fn prepare(&mut self, topics: &[Topic]) -> Result<Positions, FolderError> {
@@ -89,11 +101,16 @@ impl Writer {
 
     /// Brings the topic's configs and partitions in the manifest up to date.
     fn describe(&mut self, topic: &Topic) {
+        if topic.holds_schemas && self.manifest.registry_topic.as_deref() != Some(&topic.name) {
+            self.manifest.registry_topic = Some(topic.name.to_string());
+            self.changed.get_or_insert_with(Instant::now);
+        }
         let stored = self.manifest.topics.entry(topic.name.to_string()).or_insert(StoredTopic {
             id: topic.id.to_string(),
             replication_factor: 0,
             configs: None,
             inherited: Default::default(),
+            groups_ms: None,
             partitions: Vec::new(),
         });
         let has_other_configs = topic.configs.is_some()
@@ -167,24 +184,92 @@ impl Writer {
         }
     }
 
-    pub fn store_groups(&mut self, groups: &Groups) -> Result<(), FolderError> {
-        for (group, Group { is_share, offsets }) in groups {
-            let shares = &mut self.manifest.share_groups;
-            if if *is_share { shares.insert(group.clone()) } else { shares.remove(group) } {
-                self.changed.get_or_insert_with(Instant::now);
+    /// The times of the topics whose offsets are not older than the folder's. A cluster (`is_live`)
+    /// has the newest ones, whatever the clocks say.
+    fn current<'a>(
+        &self,
+        topics: &'a [Topic],
+        is_live: bool,
+    ) -> BTreeMap<&'a TopicName, Option<i64>> {
+        let stored = |topic: &Topic| self.manifest.topics.get(topic.name.as_str())?.groups_ms;
+        let current = topics.iter().filter(|topic| is_live || stored(topic) <= topic.groups_ms);
+        current.map(|topic| (&topic.name, topic.groups_ms)).collect()
+    }
+
+    /// The stored offsets in `topics` that the newer `groups` lack.
+    pub fn offsets_beyond(
+        &self,
+        groups: &Groups,
+        topics: &[Topic],
+        is_live: bool,
+    ) -> Result<Groups, FolderError> {
+        let (times, mut stored) = (self.current(topics, is_live), self.manifest.to_groups()?);
+        stored.retain(|id, Group { offsets, .. }| {
+            offsets.retain(|at, _| {
+                matches!(times.get(&at.0), Some(Some(_))) && !has_offset(groups, id, at)
+            });
+            !offsets.is_empty()
+        });
+        Ok(stored)
+    }
+
+    pub fn remove_offset(&mut self, group: &str, (topic, number): &Partition) {
+        let Some(topics) = self.manifest.groups.get_mut(group) else { return };
+        topics.entry(topic.to_string()).or_default().remove(number);
+        topics.retain(|_, partitions| !partitions.is_empty());
+        if topics.is_empty() {
+            self.manifest.groups.remove(group);
+            self.manifest.share_groups.remove(group);
+            self.manifest.share_configs.remove(group);
+        }
+        self.changed.get_or_insert_with(Instant::now);
+    }
+
+    pub fn store_groups(
+        &mut self,
+        groups: &Groups,
+        topics: &[Topic],
+        is_live: bool,
+    ) -> Result<RefusedGroups, FolderError> {
+        let (times, mut refused) = (self.current(topics, is_live), BTreeMap::new());
+        // New times alone are worth one commit, not one for each survey.
+        let mut is_changed = !std::mem::replace(&mut self.has_stored_groups, true);
+        for (group, Group { is_share, offsets, configs }) in groups {
+            let is_new = !self.manifest.groups.contains_key(group);
+            if is_new || offsets.keys().any(|(topic, _)| times.contains_key(topic)) {
+                let shares = &mut self.manifest.share_groups;
+                is_changed |=
+                    if *is_share { shares.insert(group.clone()) } else { shares.remove(group) };
+                if let Some(new) = configs {
+                    is_changed |=
+                        self.manifest.share_configs.insert(group.clone(), new.clone()) != *configs;
+                }
             }
             let topics = self.manifest.groups.entry(group.clone()).or_default();
             for ((topic, number), committed) in offsets {
                 let new =
                     StoredOffset { offset: committed.offset, metadata: committed.metadata.clone() };
                 let partitions = topics.entry(topic.to_string()).or_default();
-                if partitions.get(number) != Some(&new) {
-                    partitions.insert(*number, new);
-                    self.changed.get_or_insert_with(Instant::now);
+                match partitions.get(number) {
+                    Some(old) if *old == new => {}
+                    Some(_) if !times.contains_key(topic) => {
+                        refused.insert(group.clone(), GroupRefusal::Newer);
+                    }
+                    _ => {
+                        partitions.insert(*number, new);
+                        is_changed = true;
+                    }
                 }
             }
         }
-        self.commit()
+        for (topic, time) in times {
+            self.manifest.topics.entry(topic.to_string()).and_modify(|it| it.groups_ms = time);
+        }
+        if is_changed {
+            self.changed.get_or_insert_with(Instant::now);
+        }
+        self.commit()?;
+        Ok(RefusedGroups(refused.into_iter().collect()))
     }
 
     /// Syncs the segments, then replaces the manifest.

@@ -15,6 +15,8 @@ mod generated;
 mod groups;
 mod init;
 mod mirror;
+mod mirror_gaps;
+mod mirror_schemas;
 mod mirror_stops;
 mod missing_files;
 mod outside_text;

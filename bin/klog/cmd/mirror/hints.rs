@@ -1,6 +1,6 @@
 //! Adds a hint to each error of a mirror.
 
-use klog_mirror::{FolderError, MirrorError, Side, Step};
+use klog_mirror::{FolderError, GroupRefusal, MirrorError, SchemaFault, Side, Step};
 
 use super::Args;
 use super::sides::SideArgs;
@@ -30,16 +30,24 @@ pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
             );
             advise(*source, hint)
         }
-        error => match hint(&error, &SideArgs::of(args, Side::Target).options()) {
-            Some(hint) => advise(error, hint),
-            None => error.into(),
-        },
+        error => {
+            match hint(&error, &SideArgs::of(args, Side::Target).options(), args.change.dry_run) {
+                Some(hint) => advise(error, hint),
+                None => error.into(),
+            }
+        }
     }
 }
 
 /// `there` are the options for the target.
-fn hint(error: &MirrorError, there: &str) -> Option<String> {
+fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
     use MirrorError as E;
+    let keep = |topic: &str, key: &str| {
+        let when = if is_dry_run { " once the mirror has created the topic" } else { "" };
+        format!(
+            "`klog topics alter {topic} -c {key}=-1{there}` keeps them{when}; --accept-loss lets them expire"
+        )
+    };
     Some(match error {
         E::Folder(error) => return folder_hint(error),
         E::RetryLimit(_) => "the same command continues; --timeout sets a longer limit".into(),
@@ -73,14 +81,23 @@ fn hint(error: &MirrorError, there: &str) -> Option<String> {
         E::BatchTooLarge { topic, .. } => format!(
             "`klog topics alter {topic} -c max.message.bytes=N{there}` allows larger batches"
         ),
-        E::WouldExpire { topic, .. } => format!(
-            "`klog topics alter {topic} -c retention.ms=-1{there}` keeps them; --accept-loss lets them expire"
+        E::WouldExpire { topic, .. } => keep(topic, "retention.ms"),
+        E::WouldOverflow { partition: (topic, _), .. } => keep(topic, "retention.bytes"),
+        E::NoTopics => "check --from, --exclude and the user's ACLs".into(),
+        E::BeganLater { partition: (topic, _), .. } => format!(
+            "repeat the --since of the first run; --rename {topic}=NAME makes a complete copy"
         ),
+        E::OpenTransactions { .. } => {
+            "the same command continues after the transaction; --timeout sets a longer wait".into()
+        }
         E::NameTaken { topic } => format!("--exclude {topic} leaves the source's topic out"),
         E::OffsetsDenied { .. } => "the mirror needs describe on the group, or no --groups".into(),
-        E::Schemas { topic, .. } => format!(
-            "the records would not decode as on the source; use an empty registry, or --exclude {topic}"
-        ),
+        E::Schemas { topic, source } => return schema_hint(source, topic),
+        E::GroupsNotMoved(groups)
+            if groups.0.iter().all(|it| matches!(it.1, GroupRefusal::Newer)) =>
+        {
+            "leave out --groups; to return to the backup, delete the group on the target".into()
+        }
         E::GroupsNotMoved(_) => "remove the cause on the target, and run the command again".into(),
         E::MirrorName(_) => "--name sets another name".into(),
         E::Fenced(_) => {
@@ -104,6 +121,23 @@ fn hint(error: &MirrorError, there: &str) -> Option<String> {
         | E::StateDenied { .. }
         | E::InvalidState { .. }
         | E::IncompleteState { .. } => return None,
+    })
+}
+
+fn schema_hint(fault: &SchemaFault, topic: &str) -> Option<String> {
+    Some(match fault {
+        SchemaFault::OtherSchema(_) | SchemaFault::OtherVersion { .. } => {
+            format!(
+                "give the target the schema.registry.url of an empty registry, or --exclude {topic}"
+            )
+        }
+        SchemaFault::Missing(_) => {
+            "a copy with schema.registry.url for each cluster adds it".into()
+        }
+        SchemaFault::Unknown(_) => {
+            "the mirror needs describe on its subject; --accept-loss continues without it".into()
+        }
+        SchemaFault::Registry(_) | SchemaFault::Storage(_) => return None,
     })
 }
 

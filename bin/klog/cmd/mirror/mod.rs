@@ -30,8 +30,8 @@ const RETRY_LIMIT: Duration = Duration::from_secs(30);
 /// continues where the copy ended.
 ///
 /// A side is a profile (prod), a list of servers (HOST:PORT,…) or a folder (./backup). A cluster
-/// with TLS or a login needs a profile or a file of properties. If both sides have the property
-/// schema.registry.url, klog copies the schemas of the records with their ids.
+/// with TLS or a login needs a profile or a file of properties. klog copies the schemas of the
+/// records with their ids, into a folder or to a target with the property schema.registry.url.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog mirror --from old:9092 --to new:9092 'orders.*' --groups --follow
@@ -104,7 +104,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Continue although records are deleted, damaged, or too old for the target
+    /// Continue although records are deleted, damaged, lack a schema, or exceed the target's retention
     ///
     /// With --verify, the target may lack records that are older than the source's retention.
     #[arg(long)]
@@ -124,7 +124,7 @@ pub struct Args {
     #[arg(long, value_enum, default_value = "table", display_order = 700)]
     format: ListFormat,
 
-    /// Time limit for a request, and for retries without progress [default: 30s]
+    /// Time limit for a request, for retries without progress, and for open transactions [default: 30s]
     ///
     /// With --follow, klog retries without a limit. Units: ms, s, m, h, d.
     #[arg(long, value_name = "DURATION", value_parser = values::duration, display_order = 803)]

@@ -206,7 +206,7 @@ pub fn print_comparison(compared: Vec<Compared>, format: ListFormat) -> anyhow::
     };
     let mut rows = Rows::new(format);
     compared.into_iter().try_for_each(|row| rows.push(row))?;
-    rows.finish_or(|| "the source has no topics that you may see".to_owned())?;
+    rows.finish()?;
     match bad {
         0 => Ok(()),
         _ => Err(anyhow!("the sides differ in {}", count(bad, "topic"))).hint(hint),

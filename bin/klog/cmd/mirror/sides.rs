@@ -76,9 +76,14 @@ impl SideArgs<'_> {
 ///
 /// # Errors
 /// If a profile is not valid, or a cluster does not answer.
-pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place, Option<Registries>)> {
+pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place, Registries)> {
     if let (Some(Location::Folder(_)), Some(_)) = (&args.to, &args.name) {
         return Err(usage("--name is for a target cluster, and the target is a folder"));
+    }
+    if let (Some(Location::Folder(from)), Some(Location::Folder(to))) = (&args.from, &args.to)
+        && from.canonicalize().is_ok_and(|from| to.canonicalize().is_ok_and(|to| from == to))
+    {
+        return Err(usage("source and target are the same folder"));
     }
     loop {
         match reach_both(args).await {
@@ -89,10 +94,10 @@ pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place, Option<Regist
     }
 }
 
-async fn reach_both(args: &Args) -> anyhow::Result<(Place, Place, Option<Registries>)> {
+async fn reach_both(args: &Args) -> anyhow::Result<(Place, Place, Registries)> {
     let (source, from) = reach(args, Side::Source).await?;
     let (target, to) = reach(args, Side::Target).await?;
-    Ok((source, target, from.zip(to).map(|(from, to)| Registries { from, to })))
+    Ok((source, target, Registries { from, to }))
 }
 
 async fn reach(args: &Args, side: Side) -> anyhow::Result<(Place, Option<RegistryClient>)> {

@@ -1,0 +1,215 @@
+//! Compares a schema on both sides, and copies its subjects with their ids and versions.
+
+use std::collections::HashSet;
+
+use klog_registry::{Definition, Reference, context_of, qualified};
+use klog_schema::Schema;
+use klog_schema::framing::SchemaId;
+use klog_schema::limits::MAX_IMPORT_DEPTH;
+
+use super::catalog::Catalog;
+use super::{Purpose, SchemaFault};
+use crate::error::MirrorError;
+use crate::folder;
+use crate::job::{MirrorJob, Place, Side};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Lookup {
+    /// The target has the schema, or will get it.
+    Present,
+    /// The mirror cannot reach the schemas of a side.
+    LeftOut,
+    /// The source has schemas, but not this one.
+    Unknown,
+}
+
+pub struct Import<'a> {
+    job: &'a MirrorJob,
+    purpose: Purpose,
+    from: Catalog<'a>,
+    to: Catalog<'a>,
+    /// The target's subjects that were begun since [`Self::begin`]. References may form a circle.
+    begun: HashSet<String>,
+    has_added: bool,
+}
+
+impl<'a> Import<'a> {
+    pub fn new(job: &'a MirrorJob, purpose: Purpose) -> Import<'a> {
+        let [from, to] =
+            [&job.registries.from, &job.registries.to].map(|it| Catalog::new(it.as_ref()));
+        Import { job, purpose, from, to, begun: HashSet::new(), has_added: false }
+    }
+
+    fn is_backup(&self) -> bool {
+        matches!(self.job.to, Place::Folder(_))
+    }
+
+    pub fn can_write(&self) -> bool {
+        self.is_backup() || self.job.registries.to.is_some()
+    }
+
+    /// Subjects may have got versions since the last lookups.
+    pub fn begin(&mut self) {
+        self.begun.clear();
+    }
+
+    /// Reads the stored schemas of a side again if they lack one of the ids.
+    pub async fn refresh(&mut self, ids: &HashSet<SchemaId>) -> Result<(), MirrorError> {
+        let ids = Vec::from_iter(ids.iter().copied());
+        self.from.refresh(self.job, Side::Source, &ids).await?;
+        self.to.refresh(self.job, Side::Target, &ids).await
+    }
+
+    /// `usual` is the subject that is named after the topic, and `renamed` its name on the target.
+    pub async fn id(
+        &mut self,
+        id: SchemaId,
+        usual: &str,
+        renamed: &str,
+    ) -> Result<Lookup, SchemaFault> {
+        if self.from.is_empty() || self.to.is_empty() && !self.can_write() {
+            return Ok(Lookup::LeftOut);
+        }
+        let Some(definition) = self.from.definition(id).await? else { return Ok(Lookup::Unknown) };
+        let is_there = self.target_has(id, &definition).await?;
+        let subjects = self.from.subjects_of(id).await?;
+        if self.purpose == Purpose::Verify || !self.can_write() {
+            return match is_there {
+                true => {
+                    let subject = subjects.first().map_or(usual, String::as_str);
+                    self.compare_references(subject, &definition).await.map(|()| Lookup::Present)
+                }
+                false if self.purpose == Purpose::Verify => Err(SchemaFault::Missing(id)),
+                false => Ok(Lookup::LeftOut),
+            };
+        }
+        if subjects.is_empty() || subjects.iter().any(|it| it == usual) {
+            self.subject(usual, renamed, 0).await?;
+        } else {
+            for subject in subjects {
+                self.subject(&subject, &subject, 0).await?;
+            }
+        }
+        if let (Place::Folder(path), Catalog::Stored(subjects)) = (&self.job.to, &self.to)
+            && std::mem::take(&mut self.has_added)
+        {
+            folder::write_subjects(path, subjects).map_err(MirrorError::Folder)?;
+            // Reading computes the GUIDs.
+            self.to.refresh(self.job, Side::Target, &[id]).await?;
+        }
+        let is_there = self.purpose == Purpose::Plan || self.target_has(id, &definition).await?;
+        is_there.then_some(Lookup::Present).ok_or(SchemaFault::Missing(id))
+    }
+
+    /// Refuses an id that the source does not show, unless it may be binary data or does no harm.
+    pub async fn check_unknown(
+        &self,
+        id: SchemaId,
+        usual: &str,
+        is_framed: bool,
+    ) -> Result<(), SchemaFault> {
+        // A backup without a schema is better than none.
+        if self.job.accept_loss || self.is_backup() && self.purpose != Purpose::Verify {
+            return Ok(());
+        }
+        let is_id = is_framed || !self.from.versions(usual).await?.is_empty();
+        let is_harmful = match self.to.definition(id).await? {
+            // A folder outlasts the deletion of a schema.
+            Some(_) => !self.is_backup(),
+            None => matches!(self.from, Catalog::Registry(_)),
+        };
+        if is_id && is_harmful { Err(SchemaFault::Unknown(id)) } else { Ok(()) }
+    }
+
+    /// # Errors
+    /// If the id means another schema there.
+    async fn target_has(&self, id: SchemaId, definition: &Definition) -> Result<bool, SchemaFault> {
+        let Some(other) = self.to.definition(id).await? else { return Ok(false) };
+        self.are_alike(definition, &other)
+            .await?
+            .then_some(true)
+            .ok_or(SchemaFault::OtherSchema(id))
+    }
+
+    /// Registries differ in the layout of the text that they store.
+    async fn are_alike(&self, one: &Definition, other: &Definition) -> Result<bool, SchemaFault> {
+        if one == other {
+            return Ok(true);
+        }
+        if !one.references.iter().all(|it| other.references.contains(it)) {
+            return Ok(false);
+        }
+        let imports = match (&self.from, &self.to) {
+            (Catalog::Registry(client), _) | (_, Catalog::Registry(client)) => {
+                client.imports("", &one.references).await?
+            }
+            _ => Vec::new(),
+        };
+        let [one, other] = [one, other].map(|it| {
+            Some(Schema::parse(it.schema_type, &it.schema, &imports).ok()?.canonical(true))
+        });
+        Ok(one.is_some() && one == other)
+    }
+
+    /// Equal texts mean different schemas if their references do.
+    async fn compare_references(
+        &self,
+        subject: &str,
+        definition: &Definition,
+    ) -> Result<(), SchemaFault> {
+        let referred = |subject: &str, definition: &Definition| {
+            let place = |it: &Reference| (qualified(context_of(subject), &it.subject), it.version);
+            Vec::from_iter(definition.references.iter().map(place))
+        };
+        let (mut left, mut seen) = (referred(subject, definition), HashSet::new());
+        while let Some((subject, version)) = left.pop() {
+            if !seen.insert((subject.clone(), version)) {
+                continue;
+            }
+            let original = self.from.versions(&subject).await?.remove(&version);
+            match original.zip(self.to.versions(&subject).await?.remove(&version)) {
+                Some((one, other))
+                    if self.are_alike(&one.definition, &other.definition).await? =>
+                {
+                    left.extend(referred(&subject, &one.definition));
+                }
+                _ => return Err(SchemaFault::OtherVersion { subject, version }),
+            }
+        }
+        Ok(())
+    }
+
+    /// Copies all versions to the subject `name`, each after those that it refers to.
+    async fn subject(
+        &mut self,
+        subject: &str,
+        name: &str,
+        depth: usize,
+    ) -> Result<(), SchemaFault> {
+        if depth > MAX_IMPORT_DEPTH || !self.begun.insert(name.to_owned()) {
+            return Ok(());
+        }
+        let present = self.to.versions(name).await?;
+        for (version, it) in self.from.versions(subject).await? {
+            for reference in &it.definition.references {
+                let referred = qualified(context_of(subject), &reference.subject);
+                Box::pin(self.subject(&referred, &referred, depth + 1)).await?;
+            }
+            let has_id = self.target_has(SchemaId::Number(it.id), &it.definition).await?;
+            match present.get(&version) {
+                Some(other)
+                    if has_id && self.are_alike(&it.definition, &other.definition).await? => {}
+                // A folder follows a subject that was deleted and registered again.
+                Some(_) if !self.is_backup() => {
+                    return Err(SchemaFault::OtherVersion { subject: name.to_owned(), version });
+                }
+                _ if self.purpose == Purpose::Plan => {}
+                _ => {
+                    self.to.add(name, version, it).await?;
+                    self.has_added = true;
+                }
+            }
+        }
+        Ok(())
+    }
+}
