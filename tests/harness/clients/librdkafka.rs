@@ -190,7 +190,11 @@ pub fn consume(address: &str, topic: &str, partitions: i32, count: usize) -> Vec
 
 /// Reads all committed records up to the end of every partition.
 pub fn read_to_end(address: &str, topic: &str, partitions: i32) -> Vec<Record> {
-    let mut settings = config(address);
+    read_to_end_with(config(address), topic, partitions)
+}
+
+/// Like [`read_to_end`], with these settings.
+pub fn read_to_end_with(mut settings: ClientConfig, topic: &str, partitions: i32) -> Vec<Record> {
     settings.set("enable.partition.eof", "true").set("isolation.level", "read_committed");
     let consumer = consumer(&settings, topic, partitions);
     let end = Instant::now() + DEADLINE;

@@ -1,5 +1,8 @@
 //! `klog mirror` with Apache Kafka on either side.
 
+mod random;
+mod side;
+
 use std::fs;
 
 use harness::broker::Broker;
