@@ -10,8 +10,8 @@ use klog_client::{
     Client, ClientConfig, ClientError, ConnectionError, ConsumeError, ProduceError, PropertyError,
     Role, TransactionError, parse_properties, shared_properties,
 };
+use klog_login::{Placeholders, TOKEN_COMMAND};
 use klog_registry::client::{Settings, is_property, is_supported, tls_property};
-use tokio::net::TcpStream;
 use tokio::time::Instant;
 
 use crate::client_args::{ClientArgs, names_servers};
@@ -28,10 +28,13 @@ const PATIENCE: Duration = Duration::from_secs(1);
 static BOOTSTRAP: OnceLock<Vec<String>> = OnceLock::new();
 
 /// Client properties: those of the file first, then -X, then the other options.
+#[derive(Clone)]
 pub struct Properties {
     entries: Vec<(String, String)>,
     /// Those for a schema registry.
     registry: Vec<(String, String)>,
+    /// The fault of a placeholder among them.
+    unfilled: Option<String>,
 }
 
 impl Properties {
@@ -45,7 +48,7 @@ impl Properties {
             (None, Some(name)) => Some(profile::file(name)?),
             _ => None,
         };
-        let mut registry = Vec::new();
+        let (mut registry, mut unfilled) = (Vec::new(), None);
         let mut entries = match args.command_config.as_ref().or(profile.as_ref()) {
             None => Vec::new(),
             Some(path) => {
@@ -56,8 +59,18 @@ impl Properties {
                     .with_context(|| format!("{} is not valid", path.display()))?;
                 parse_properties(&text)
                     .and_then(|mut entries| {
+                        let is_own = profile.as_deref().is_some_and(profile::is_own);
+                        let command = entries
+                            .extract_if(.., |(name, _)| is_own && name == TOKEN_COMMAND)
+                            .last();
                         registry.extend(entries.extract_if(.., |(name, _)| is_property(name)));
-                        shared_properties(role, &entries)
+                        for (name, value) in &mut registry {
+                            match Placeholders::OfClient(&entries).fill(value) {
+                                Ok(filled) => *value = filled,
+                                Err(fault) => unfilled = Some(format!("`{name}`: {fault}")),
+                            }
+                        }
+                        Ok(shared_properties(role, &entries)?.into_iter().chain(command).collect())
                     })
                     .map_err(|problems| refused(&problems))
                     .with_context(|| format!("{} is not valid", path.display()))?
@@ -75,7 +88,7 @@ impl Properties {
                 false => entries.insert(0, servers),
             }
         }
-        Ok(Properties { entries, registry })
+        Ok(Properties { entries, registry, unfilled })
     }
 
     /// Refuses unknown properties in a command that makes no client from them.
@@ -98,6 +111,9 @@ impl Properties {
         typed: Option<String>,
         default: Option<String>,
     ) -> anyhow::Result<Option<Settings>> {
+        if let Some(fault) = &self.unfilled {
+            return Err(usage(fault.clone()));
+        }
         let url = |url: Option<String>| url.map(|url| ("schema.registry.url".to_owned(), url));
         let entries = url(default).into_iter().chain(self.registry.clone()).chain(url(typed));
         let entries: Vec<_> = entries.collect();
@@ -120,7 +136,17 @@ impl Properties {
         let brokers =
             ClientConfig::from_properties(Role::Admin, &self.of_role(Role::Admin).entries);
         let sasl = brokers.ok().and_then(|config| config.security.sasl);
-        Settings::new(&entries, tls, sasl.as_ref()).map_err(|error| usage(error.to_string()))
+        // A fault in the brokers' other properties must not lead around the proxy.
+        let mut route = self.entries.clone();
+        route.retain(|(name, _)| name == "klog.proxy" || name == "klog.address.map");
+        let route =
+            ClientConfig::from_properties(Role::Admin, &route).map_err(|it| refused(&it))?;
+        let mut settings = Settings::new(&entries, tls, sasl.as_ref())
+            .map_err(|error| usage(error.to_string()))?;
+        if let Some(settings) = &mut settings {
+            settings.dialer = route.security.dialer;
+        }
+        Ok(settings)
     }
 
     /// Adds the value of an option. It overrides -X.
@@ -141,7 +167,7 @@ impl Properties {
             problems.iter().any(|problem| matches!(problem, PropertyError::WrongRole { .. }))
         };
         let entries = self.entries.iter().filter(|entry| !is_of_another(entry));
-        Properties { entries: entries.cloned().collect(), registry: self.registry.clone() }
+        Properties { entries: entries.cloned().collect(), ..self.clone() }
     }
 
     /// Whether `name` is set.
@@ -205,7 +231,7 @@ pub async fn connect(config: ClientConfig, patience: Option<Duration>) -> anyhow
     let connected = match tokio::time::timeout(usual, &mut connecting).await {
         Ok(connected) => connected,
         Err(_) if within <= PATIENCE => connecting.await,
-        Err(_) => match refusal(&config.bootstrap).await {
+        Err(_) => match refusal(&config).await {
             Some(cause) => {
                 let within = patience.map_or(within, |patience| patience.min(within));
                 tracing::warn!("{}; retrying for {within:?}", in_one_line(&cause));
@@ -265,10 +291,11 @@ async fn explain_wait(
 }
 
 /// The error of the first server if all servers refuse connections.
-async fn refusal(servers: &[String]) -> Option<ConnectionError> {
+async fn refusal(config: &ClientConfig) -> Option<ConnectionError> {
     let mut first = None;
-    for address in servers {
-        let refused = match tokio::time::timeout(PATIENCE, TcpStream::connect(address)).await {
+    for address in &config.bootstrap {
+        let connecting = config.security.dialer.connect(address);
+        let refused = match tokio::time::timeout(PATIENCE, connecting).await {
             Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused => error,
             Ok(Ok(_) | Err(_)) | Err(_) => return None,
         };
@@ -364,7 +391,7 @@ impl Failure {
         };
         if let Some(address) = advertised_address(error) {
             return Some(format!(
-                "the cluster advertises {address} for this broker; if the broker runs, its advertised.listeners must name an address that this machine can reach"
+                "the cluster advertises {address} for this broker; if the broker runs, its advertised.listeners must name an address that this machine can reach, or -X klog.proxy or -X klog.address.map a tunnel"
             ));
         }
         let code = match self {

@@ -1,5 +1,6 @@
 //! Profiles: files with client properties in the user's config folder, one for each cluster.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use crate::exit::{Hint as _, usage};
@@ -34,6 +35,12 @@ pub fn file(name: &str) -> anyhow::Result<PathBuf> {
         }
     };
     Err(usage(format!("there is no profile {name}"))).hint(known)
+}
+
+/// Whether only this user and root can write a file, so that it may name a program.
+pub fn is_own(file: &Path) -> bool {
+    let owners = [0, rustix::process::geteuid().as_raw()];
+    file.metadata().is_ok_and(|it| owners.contains(&it.uid()) && it.mode() & 0o022 == 0)
 }
 
 /// The names of the profiles in a folder, sorted.

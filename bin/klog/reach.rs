@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klog_base::TopicName;
-use klog_client::{Admin, BrokerInfo, Client, ClientConfig};
-use tokio::net::TcpStream;
+use klog_client::{Admin, BrokerInfo, Client, ClientConfig, Dialer};
 
 /// Time limit for a connection.
 const ACCEPT: Duration = Duration::from_secs(2);
@@ -26,14 +25,15 @@ pub struct Unreachable {
 struct Cause(String);
 
 /// The hint for such a broker.
-pub const HINT: &str =
-    "set advertised.listeners of the broker to an address that clients can reach";
+pub const HINT: &str = "set advertised.listeners of the broker to an address that clients can reach, or use a tunnel with -X klog.proxy or -X klog.address.map";
 
 /// The unreachable leaders of a topic.
 pub async fn unreachable_leaders(config: &ClientConfig, topic: &TopicName) -> Vec<Unreachable> {
     for server in &config.bootstrap {
         let Some(brokers) = advertised(config, server, topic).await else { continue };
-        let checks = brokers.into_iter().map(|broker| tokio::spawn(check(broker)));
+        let checks = brokers
+            .into_iter()
+            .map(|broker| tokio::spawn(check(config.security.dialer.clone(), broker)));
         let mut found = Vec::new();
         for checked in checks.collect::<Vec<_>>() {
             found.extend(checked.await.ok().and_then(Result::err));
@@ -66,13 +66,13 @@ async fn advertised(
     Some(brokers)
 }
 
-async fn check(broker: BrokerInfo) -> Result<(), Unreachable> {
+async fn check(dialer: Dialer, broker: BrokerInfo) -> Result<(), Unreachable> {
     let BrokerInfo { id, host, port, .. } = broker;
-    let to = (host.as_str(), u16::try_from(port).unwrap_or_default());
-    let cause = match tokio::time::timeout(ACCEPT, TcpStream::connect(to)).await {
+    let address = klog_survey::address(&host, port);
+    let cause = match tokio::time::timeout(ACCEPT, dialer.connect(&address)).await {
         Ok(Ok(_)) => return Ok(()),
         Ok(Err(cause)) => cause.to_string(),
         Err(_) => format!("no answer within {ACCEPT:?}"),
     };
-    Err(Unreachable { node: id, address: format!("{host}:{port}"), cause: Cause(cause) })
+    Err(Unreachable { node: id, address, cause: Cause(cause) })
 }

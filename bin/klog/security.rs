@@ -35,13 +35,22 @@ pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
         }
         SecurityError::MechanismNotEnabled { .. } => "-X sasl.mechanism=NAME chooses a mechanism",
         SecurityError::Token { .. } => {
-            "check sasl.oauthbearer.token.endpoint.url, sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret; https.ca.location names the issuer's CA"
+            "check sasl.oauthbearer.token.endpoint.url, sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret, or the role or account of a cloud login; https.ca.location names the issuer's CA"
         }
         SecurityError::LoginRefused { mechanism: SaslMechanism::OAuthBearer, .. } => {
             "check sasl.oauthbearer.scope and the client's settings at the issuer; the broker's log says more"
         }
         SecurityError::LoginRefused { .. } => {
             "check sasl.username and sasl.password, or sasl.jaas.config"
+        }
+        SecurityError::Credentials { .. } => {
+            "docs/managed-clusters.md lists the sources of credentials"
+        }
+        SecurityError::CloudLoginRefused { .. } | SecurityError::LoginDeferred(_) => {
+            "check the port, this machine's clock, and that the identity may connect to this cluster"
+        }
+        SecurityError::Proxy(_) => {
+            "check klog.proxy: socks5h://USER:PASSWORD@HOST:PORT, or http://…"
         }
         _ => return None,
     })

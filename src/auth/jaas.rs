@@ -4,16 +4,17 @@
 
 use klog_base::Secret;
 
-/// The classes of Kafka's mechanisms.
+/// The classes of the mechanisms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginModule {
     Plain,
     Scram,
     OAuthBearer,
     Kerberos,
+    AwsIam,
 }
 
-const MODULES: [(&str, LoginModule); 4] = [
+const MODULES: [(&str, LoginModule); 5] = [
     ("org.apache.kafka.common.security.plain.PlainLoginModule", LoginModule::Plain),
     ("org.apache.kafka.common.security.scram.ScramLoginModule", LoginModule::Scram),
     (
@@ -21,6 +22,7 @@ const MODULES: [(&str, LoginModule); 4] = [
         LoginModule::OAuthBearer,
     ),
     ("com.sun.security.auth.module.Krb5LoginModule", LoginModule::Kerberos),
+    ("software.amazon.msk.auth.iam.IAMLoginModule", LoginModule::AwsIam),
 ];
 
 /// The content of a JAAS line.

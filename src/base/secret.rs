@@ -8,11 +8,12 @@ pub const HIDDEN: &str = "(hidden)";
 /// Whether the value of a config or client property must stay out of responses, messages and files.
 pub fn is_secret(key: &str, value: &str) -> bool {
     const KEY_ENDS: &str = "password passwd passphrase secret jaas.config oauthbearer.config .key \
-                            .pem .chain .certificates .token user.info .credentials";
+                            .pem .chain .certificates .token token.command user.info .credentials";
     const VALUE_PARTS: &str = "-----begin ,private key,password=,secret=,token=,signature=";
     let (key, value) = (key.trim().to_ascii_lowercase(), value.to_ascii_lowercase());
     KEY_ENDS.split(' ').any(|end| key.ends_with(end))
         || VALUE_PARTS.split(',').any(|part| value.contains(part))
+        || (key.ends_with(".proxy") && value.contains('@'))
         || value.split("://").skip(1).any(has_login)
 }
 

@@ -20,7 +20,7 @@
 //! **TLS and SASL** are part of [`ClientConfig::security`].
 //!
 //! The client runs on the tokio runtime that it was connected on; [`runtime`] makes one of a
-//! suitable size. It logs through `tracing`, reads no files except for certificates and tokens, and
+//! suitable size. It logs through `tracing`, reads no files except for certificates and logins, and
 //! reports each record that it could not deliver.
 
 mod admin;
@@ -96,7 +96,7 @@ pub use bytestring::ByteString;
 pub use klog_auth::{SaslCredentials, SaslMechanism};
 pub use klog_base::{ErrorCode, InvalidTopicName, Millis, Secret, TopicId, TopicName};
 pub use klog_net::{
-    OAuthSettings, OAuthTokens, OAuthUrl, Security, SecurityError, Tls, TlsSettings, TlsSource,
-    TlsVersion,
+    Dialer, OAuthSettings, OAuthTokens, OAuthUrl, RenewingLogin, Security, SecurityError, Tls,
+    TlsSettings, TlsSource, TlsVersion,
 };
 pub use klog_record::TimestampType;

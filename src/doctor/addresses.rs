@@ -65,6 +65,16 @@ fn connection(facts: &Facts, node: Option<i32>, probe: &Probe, findings: &mut Fi
             ),
         ) => ("certificate", "has an invalid certificate", hint),
         (_, Some(SecurityError::Handshake(_))) => ("certificate", "fails the TLS handshake", hint),
+        (_, Some(SecurityError::Proxy(_))) => {
+            ("unreachable", "cannot be reached through the proxy", hint)
+        }
+        (Some(ConnectionError::Resolve { .. }), _) if node.is_some() => {
+            let advice = format!(
+                "{}. From outside the cluster's network, use a tunnel: -X klog.proxy=socks5h://HOST:PORT, or -X klog.address.map={address}=HOST:PORT",
+                silence(facts, node, address)
+            );
+            ("unreachable", "does not answer", Some(advice))
+        }
         (_, Some(_)) => ("login", "refuses this client", hint),
         (_, None) => ("unreachable", "does not answer", Some(silence(facts, node, address))),
     };
@@ -78,7 +88,7 @@ fn connection(facts: &Facts, node: Option<i32>, probe: &Probe, findings: &mut Fi
 
 /// The `security.protocol` that the failure points to.
 fn fitting_protocol(error: &ConnectionError, security: &Security) -> Option<&'static str> {
-    let (tls, sasl) = (security.tls.is_some(), security.sasl.is_some() || security.oauth.is_some());
+    let (tls, sasl) = (security.tls.is_some(), security.mechanism().is_some());
     let (tls, sasl) = match (error, error.security()) {
         (ConnectionError::Foreign { protocol: "TLS", .. }, _)
         | (_, Some(SecurityError::MayNeedTls)) => (true, sasl),
@@ -99,6 +109,9 @@ fn fitting_protocol(error: &ConnectionError, security: &Security) -> Option<&'st
 fn silence(facts: &Facts, node: Option<i32>, address: &str) -> String {
     let is_remote = |probe: &Probe| probe.cluster.is_ok() && !is_loopback(&probe.address);
     match node {
+        _ if !facts.config.security.dialer.is_direct(address) => {
+            "check that the tunnel is open, and that the broker runs".to_owned()
+        }
         None => "check the host and the port, and that the broker runs".to_owned(),
         Some(node) if is_loopback(address) && facts.bootstrap.iter().any(is_remote) => format!(
             "this address only works on the machine of node {node}: change its advertised.listeners"
@@ -161,9 +174,18 @@ fn chain(probe: &Probe, now: i64, findings: &mut Findings) {
 }
 
 fn duplicates(facts: &Facts, findings: &mut Findings) {
+    let mut mapped: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     let mut nodes: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for (node, probe) in &facts.advertised {
-        nodes.entry(probe.address.to_lowercase()).or_default().push(*node);
+        match facts.config.security.dialer.mapped(&probe.address) {
+            Some(local) => mapped.entry(local).or_default().push(*node),
+            None => nodes.entry(probe.address.to_lowercase()).or_default().push(*node),
+        }
+    }
+    for (local, nodes) in mapped.iter().filter(|(_, nodes)| nodes.len() > 1) {
+        let problem = format!("klog.address.map leads nodes {} to {local}", ids(nodes));
+        let cause = "klog reaches only one of them; forward a port for each node";
+        findings.add((Error, "duplicate-address"), problem, cause, "cluster");
     }
     for (address, nodes) in nodes.iter().filter(|(_, nodes)| nodes.len() > 1) {
         findings.add(

@@ -21,7 +21,7 @@ pub fn bundle(facts: &Facts, findings: &[Finding]) -> Value {
         "timestamp": facts.now.0,
         "client": {
             "tls": security.tls.is_some(),
-            "sasl_mechanism": security.sasl.as_ref().map(|sasl| sasl.mechanism.to_string()),
+            "sasl_mechanism": security.mechanism(),
         },
         "findings": findings,
         "bootstrap": Value::from_iter(facts.bootstrap.iter().map(|it| probe(None, it))),

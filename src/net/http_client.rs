@@ -15,12 +15,11 @@ use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use socket2::SockRef;
 use tokio::io::Join;
-use tokio::net::TcpStream;
 
 use super::HttpUrl;
 use crate::stream::{ReadHalf, WriteHalf};
-use crate::{SecurityError, Stream, Tls};
-use klog_base::{Secret, with_causes};
+use crate::{Dialer, SecurityError, Stream, Tls};
+use klog_base::{Secret, host_port, with_causes};
 
 /// The time for the whole exchange.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,6 +57,9 @@ pub struct HttpRequest {
     pub authorization: Option<Secret>,
     /// The content type, and the content.
     pub body: Option<(&'static str, String)>,
+    /// More headers, with names in lower case.
+    pub headers: Vec<(&'static str, Secret)>,
+    pub dialer: Dialer,
 }
 
 impl HttpRequest {
@@ -91,7 +93,7 @@ async fn exchange(
     asked: HttpRequest,
     max_bytes: usize,
 ) -> Result<HttpAnswer, HttpError> {
-    let stream = connect(url, tls).await?;
+    let stream = connect(url, tls, &asked.dialer).await?;
     let invalid = |cause: hyper::Error| HttpError::Protocol(with_causes(&cause));
     let (mut requests, connection) = http1::Builder::new()
         .max_buf_size(MAX_HEAD_BYTES)
@@ -120,9 +122,10 @@ const MAX_UNSENT_BYTES: u32 = 128 << 10;
 pub(super) async fn connect(
     url: &HttpUrl,
     tls: &Tls,
+    dialer: &Dialer,
 ) -> Result<Join<ReadHalf, WriteHalf>, HttpError> {
     let unreachable = |cause: io::Error| HttpError::Unreachable(with_causes(&cause));
-    let stream = TcpStream::connect((&*url.host, url.port)).await.map_err(unreachable)?;
+    let stream = dialer.connect(&host_port(&url.host, url.port)).await.map_err(unreachable)?;
     stream.set_nodelay(true).map_err(unreachable)?;
     // With a short queue in the kernel, a finished write shows that the server receives bytes.
     SockRef::from(&stream).set_tcp_notsent_lowat(MAX_UNSENT_BYTES).map_err(unreachable)?;
@@ -148,9 +151,14 @@ pub(super) async fn connect(
 
 fn request(url: &HttpUrl, asked: HttpRequest) -> Result<Request<String>, HttpError> {
     let path = url.uri.path_and_query().map_or("/", |path| path.as_str());
-    let host = url.uri.authority().map_or("", |authority| authority.as_str());
     let mut request = Request::builder().method(asked.method).uri(path);
-    request = request.header(HOST, host).header(ACCEPT, "application/json");
+    request = request.header(HOST, url.authority());
+    if asked.headers.iter().all(|(name, _)| ACCEPT != *name) {
+        request = request.header(ACCEPT, "application/json");
+    }
+    for (name, value) in &asked.headers {
+        request = request.header(*name, value.expose());
+    }
     if let Some(authorization) = &asked.authorization {
         request = request.header(AUTHORIZATION, authorization.expose());
     }

@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::io::{InspectReader, InspectWriter};
 
 use super::http_client::connect;
-use super::{HttpUrl, OAuthUrl, Tls};
+use super::{Dialer, HttpUrl, OAuthUrl, Tls};
 use klog_base::with_causes;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -86,7 +86,7 @@ where
         let url = OAuthUrl::parse(&request.uri().to_string()).map_err(PoolError::Url)?;
         let OAuthUrl::Http(url) = url else { return Err(invalid()) };
         // Signatures cover the host without the scheme's own port.
-        let authority = url.uri.authority().map_or("", |it| it.as_str());
+        let authority = url.authority();
         let own_port = if url.is_secure() { ":443" } else { ":80" };
         let host = authority.strip_suffix(own_port).unwrap_or(authority);
         request.headers_mut().insert(HOST, HeaderValue::from_str(host).map_err(|_| invalid())?);
@@ -134,7 +134,7 @@ where
 
     async fn open(&self, url: &HttpUrl) -> Result<Connection<B>, PoolError> {
         let failed = |why: String| PoolError::Connect(format!("{}:{}: {why}", url.host, url.port));
-        let stream = timeout(CONNECT_TIMEOUT, connect(url, &self.tls)).await;
+        let stream = timeout(CONNECT_TIMEOUT, connect(url, &self.tls, &Dialer::default())).await;
         let stream = stream.map_err(|_| failed("cannot connect within 5 s".to_owned()))?;
         let (read, write) = stream.map_err(|error| failed(error.to_string()))?.into_inner();
         let moved_bytes = Arc::new(AtomicU64::new(0));

@@ -26,6 +26,7 @@ mod machine;
 mod memory_pool;
 mod oauth;
 mod rate_limiter;
+mod renewing_login;
 mod request_connection;
 mod secure_stream;
 mod security_error;
@@ -45,6 +46,7 @@ pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descr
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use http_client::{HttpAnswer, HttpError, HttpRequest};
 pub use http_pool::{HttpPool, PoolError};
+pub use klog_dial::Dialer;
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;
@@ -52,9 +54,11 @@ pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use machine::{SUSPECT_AFTER, is_machine_gone};
 pub use memory_pool::{MemoryPool, PooledBytes};
 pub use oauth::{
-    HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, read_keys, tls_of_issuer,
+    HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, TokenEndpoint, extensions_of,
+    read_file, read_keys, tls_of_issuer, token_of, xml_text,
 };
 pub use rate_limiter::ClientRateLimiter;
+pub use renewing_login::{Credential, CredentialSource, RenewingLogin};
 pub use request_connection::{
     AddressFamily, ConnectionError, ConnectionSettings, PendingResponse, RequestConnection,
     Security,
@@ -66,7 +70,7 @@ use stream::Stream;
 use tls::TlsSession;
 pub use tls::{
     CertificateDetails, ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings, Tls,
-    TlsSettings, TlsSource, TlsVersion,
+    TlsSettings, TlsSource, TlsVersion, read_private_key,
 };
 
 use klog_auth::Principal;

@@ -54,6 +54,18 @@ pub enum SecurityError {
     /// There is no token for OAUTHBEARER. `may_recover` says whether the same attempt may succeed later.
     #[error("no token from {url}: {detail}")]
     Token { url: String, detail: String, may_recover: bool },
+    /// A file, a variable or a program has no credentials for the login.
+    #[error("no credentials from {origin}: {detail}")]
+    Credentials { origin: String, detail: String, may_recover: bool },
+    /// The refusal of a login with [`Security::cloud`](crate::Security::cloud).
+    #[error("the broker refused the login with {mechanism}: {message}")]
+    CloudLoginRefused { mechanism: &'static str, message: String },
+    /// The broker limits the rate of logins, or wants newer credentials.
+    #[error("the broker refused the login for now: {0}")]
+    LoginDeferred(String),
+    /// The proxy refuses this client or the broker's address.
+    #[error("{0}")]
+    Proxy(String),
     #[error("the login failed: {0}")]
     Login(#[from] SaslError),
     /// As klog does with a client that does not speak TLS.
@@ -78,6 +90,8 @@ impl SecurityError {
             E::ClosedInHandshake
                 | E::MayNeedTls
                 | E::MayNeedSasl
+                | E::LoginDeferred(_)
+                | E::Credentials { may_recover: true, .. }
                 | E::Token { may_recover: true, .. }
         )
     }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use klog_client::Dialer;
 use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 use serde::Serialize;
 use tokio::io::AsyncWriteExt as _;
-use tokio::net::TcpStream;
 
 #[derive(Serialize, Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
@@ -21,14 +21,14 @@ pub struct Certificate {
 
 /// The chain at `address` as the listener sends it; empty if the listener has no TLS. The
 /// connection carries no request and no credentials, so it needs no trust.
-pub async fn chain(address: &str) -> Vec<Certificate> {
+pub async fn chain(dialer: &Dialer, address: &str) -> Vec<Certificate> {
     let recorder = Arc::new(Recorder::default());
     // A listener that wants the client's certificate fails the handshake after it sent its own.
-    handshake(address, recorder.clone()).await;
+    handshake(dialer, address, recorder.clone()).await;
     std::mem::take(&mut recorder.chain.lock())
 }
 
-async fn handshake(address: &str, recorder: Arc<Recorder>) -> Option<()> {
+async fn handshake(dialer: &Dialer, address: &str, recorder: Arc<Recorder>) -> Option<()> {
     let (host, _) = address.rsplit_once(':')?;
     let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned()).ok()?;
     let provider = Arc::new(provider());
@@ -38,7 +38,7 @@ async fn handshake(address: &str, recorder: Arc<Recorder>) -> Option<()> {
         .dangerous()
         .with_custom_certificate_verifier(recorder)
         .with_no_client_auth();
-    let stream = TcpStream::connect(address).await.ok()?;
+    let stream = dialer.connect(address).await.ok()?;
     let connector = tokio_rustls::TlsConnector::from(Arc::new(config));
     connector.connect(name, stream).await.ok()?.shutdown().await.ok()
 }

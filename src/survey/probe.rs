@@ -45,6 +45,7 @@ pub async fn probe(config: &ClientConfig, addresses: &[String]) -> Vec<Probe> {
 
 async fn probe_one(config: ClientConfig, address: String) -> Probe {
     let (has_tls, within) = (config.security.tls.is_some(), config.connect_timeout);
+    let dialer = config.security.dialer.clone();
     let config = ClientConfig {
         bootstrap: vec![address.clone()],
         broker_address: Some(address.clone()),
@@ -55,7 +56,7 @@ async fn probe_one(config: ClientConfig, address: String) -> Probe {
     let cluster = async { Admin::new(&Client::connect(config).await?).describe_cluster().await };
     let chain = async {
         match has_tls {
-            true => tokio::time::timeout(within, certificates::chain(&address)).await.ok(),
+            true => tokio::time::timeout(within, certificates::chain(&dialer, &address)).await.ok(),
             false => None,
         }
     };

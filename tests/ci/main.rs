@@ -11,6 +11,7 @@ mod cost;
 mod debian;
 mod fuzz;
 mod groups;
+mod managed;
 mod memory;
 mod mirror;
 mod operators;

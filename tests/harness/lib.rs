@@ -18,6 +18,8 @@ pub mod listening;
 #[cfg(feature = "ci")]
 pub mod loads;
 pub mod local_cluster;
+#[cfg(feature = "ci")]
+pub mod managed;
 pub mod mirror;
 pub mod nodes;
 pub mod offsets;

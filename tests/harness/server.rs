@@ -48,7 +48,7 @@ impl Server {
 
     /// [`Self::start`] with more options.
     pub fn start_with(data: &Path, options: &[&str]) -> Server {
-        Server::spawn(&free_address(), klog().args(["serve", "--data-dir"]).arg(data).args(options))
+        Server::start_at_with(data, &free_address(), options)
     }
 
     /// [`Self::start`] with SIGHUP enabled, see [`with_hangup`].
@@ -60,7 +60,12 @@ impl Server {
 
     /// [`Self::start`] on a given address.
     pub fn start_at(data: &Path, address: &str) -> Server {
-        Server::spawn(address, klog().args(["serve", "--data-dir"]).arg(data))
+        Server::start_at_with(data, address, &[])
+    }
+
+    /// [`Self::start_at`] with more options.
+    pub fn start_at_with(data: &Path, address: &str, options: &[&str]) -> Server {
+        Server::spawn(address, klog().args(["serve", "--data-dir"]).arg(data).args(options))
     }
 
     /// [`Self::start`], with its log in a file.

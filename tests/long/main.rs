@@ -14,3 +14,4 @@ mod soak;
 mod soak_clients;
 mod tiered;
 mod toolkit;
+mod tunnel;

@@ -10,9 +10,7 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow};
 use clap::Subcommand;
 use klog_base::{decode_properties, quoted};
-use klog_client::{
-    Admin, ClientConfig, PropertyError, Role, SaslMechanism, parse_properties, shared_properties,
-};
+use klog_client::{Admin, ClientConfig, PropertyError, Role, parse_properties, shared_properties};
 use serde::Serialize;
 
 use crate::client_args::ClientArgs;
@@ -126,10 +124,12 @@ fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
     // The last value of a key counts.
     for (key, mut value) in BTreeMap::from_iter(entries) {
         // The profile is used in other directories too.
-        if key.ends_with(".location") && Path::new(&value).exists() {
+        if (key.ends_with(".location") || key.ends_with(".file")) && Path::new(&value).exists() {
             value = std::path::absolute(&value)?.to_string_lossy().into_owned();
         }
-        text += &format!("{}={}\n", escaped(&key), escaped(&value));
+        // A separator within an unknown key would turn it into another property.
+        let key = escaped(&key).replace('=', "\\=").replace(':', "\\:").replace(' ', "\\ ");
+        text += &format!("{key}={}\n", escaped(&value));
     }
     let folder =
         profile::folder().context("a profile needs the variable HOME or XDG_CONFIG_HOME")?;
@@ -219,8 +219,7 @@ fn list(format: ListFormat) -> anyhow::Result<()> {
         let mut row = Listed { profile: name.clone(), default, file, ..Listed::default() };
         match config_of(&name, Duration::from_secs(1)) {
             Ok(ClientConfig { bootstrap, security, .. }) => {
-                let oauth = security.oauth.map(|_| SaslMechanism::OAuthBearer);
-                row.mechanism = security.sasl.map(|it| it.mechanism).or(oauth).map(|it| it.name());
+                row.mechanism = security.mechanism();
                 row.protocol = Some(match (&security.tls, &row.mechanism) {
                     (None, None) => "PLAINTEXT",
                     (Some(_), None) => "SSL",

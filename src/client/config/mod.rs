@@ -72,7 +72,7 @@ pub struct ClientConfig {
     /// The addresses of a host name to use. `broker.address.family`
     pub address_family: AddressFamily,
     /// Connects to every broker at this address instead of the advertised one: for a tunnel to a
-    /// cluster with one broker. No property.
+    /// cluster with one broker. No property; [`Security::dialer`] serves any number of brokers.
     pub broker_address: Option<String>,
     /// Whether a missing topic is created when a consumer reads it or a producer writes to a given
     /// partition, if the brokers' `auto.create.topics.enable` allows that. A record without a
@@ -138,6 +138,7 @@ impl ClientConfig {
             nodelay: self.nodelay,
             keepalive: self.keepalive,
             lost_after: None,
+            tries_older_versions: true,
             address_family: self.address_family,
             security: self.security.clone(),
         }

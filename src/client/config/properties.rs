@@ -87,10 +87,7 @@ impl ClientConfig {
             });
             problems.extend(applied.err());
         }
-        match security.finish() {
-            Ok(security) => config.security = security,
-            Err(faults) => problems.extend(faults),
-        }
+        problems.extend(security.finish(entries, &mut config));
         if problems.is_empty() { Ok(config) } else { Err(problems) }
     }
 }

@@ -1,11 +1,12 @@
 //! Java properties files of clients, also those that several clients share.
 
-use super::properties::{Entry, bad_value, lookup, nearest_within};
+use super::properties::{Entry, HIDDEN, bad_value, lookup, nearest_within};
 use super::security::{Part, Protocol, SecurityProperties};
 use super::supported::Setter;
 use super::unsupported::SECURITY;
 use super::{ClientConfig, ConsumerConfig, ProducerConfig, PropertyError, Role};
 use klog_base::{self as base, Property};
+use klog_login::{Placeholders, TOKEN_COMMAND};
 
 /// The treatment of an entry of a shared file.
 enum Usage {
@@ -26,18 +27,27 @@ enum Usage {
 /// Ignores the properties of other roles, those for the program around Java's or librdkafka's
 /// client (serializers, interceptors, metrics), and names that no Kafka client has, such as
 /// `schema.registry.url`; one warning lists the last kind. Removes quotes around values that cannot
-/// have any, such as numbers and addresses.
+/// have any, such as numbers and addresses. Fills in `${env:NAME}`, `${file:PATH:KEY}` and
+/// `${dir:PATH:FILE}`.
 ///
 /// # Errors
 /// `Unknown` for a misspelt name. `NotHonoured` for settings of TLS and SASL that klog's client does
 /// not support, unless the file's `security.protocol` makes them ineffective. `BadValue` for values
-/// that would change which records are written or read.
+/// that would change which records are written or read, and for a placeholder without a value.
+/// `NotHonoured` for `klog.token.command`: a shared file may not run a program.
 pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Vec<PropertyError>> {
+    let placeholders = Placeholders::OfClient(entries);
     let protocol = entries.iter().rev().find(|(name, _)| name == "security.protocol");
-    let protocol = protocol.and_then(|(_, value)| Protocol::parse(unquoted(value)).ok());
+    let protocol = protocol
+        .and_then(|(_, value)| Protocol::parse(unquoted(&placeholders.fill(value).ok()?)).ok());
     let (mut accepted, mut foreign, mut problems) = (Vec::new(), Vec::new(), Vec::new());
-    for (name, value) in entries {
-        match usage(role, name, value, protocol) {
+    for (name, value) in entries.iter().filter(|(name, _)| !name.starts_with("config.providers")) {
+        let filled = placeholders.fill(value);
+        match usage(role, name, filled.as_ref().unwrap_or(value), protocol) {
+            Usage::Accepted(_) if let Err(fault) = &filled => {
+                let (name, value) = (name.clone(), format!("{HIDDEN}, but {fault}"));
+                problems.push(PropertyError::BadValue { name, value, wanted: "filled in" });
+            }
             Usage::Accepted(value) => accepted.push((name.clone(), value)),
             Usage::Ignored(why) => tracing::debug!("ignored in the properties file: {why}"),
             Usage::Foreign => foreign.push(name.as_str()),
@@ -53,6 +63,11 @@ pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Ve
 
 fn usage(role: Role, name: &str, value: &str, protocol: Option<Protocol>) -> Usage {
     let setter = match lookup(name, role) {
+        Ok(_) if name == TOKEN_COMMAND => {
+            let reason =
+                "a shared file may not run a program; use -X, or a profile that only you can write";
+            return Usage::Refused(PropertyError::NotHonoured { name: name.into(), reason });
+        }
         // Java's producers have no such property, and always create topics.
         Ok(_) if name == "allow.auto.create.topics" && role != Role::Consumer => {
             let why = PropertyError::WrongRole { name: name.into(), belongs_to: Role::Consumer };

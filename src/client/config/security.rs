@@ -1,14 +1,14 @@
 //! The properties of TLS and SASL. They depend on each other, so they are collected first and
 //! checked together.
 
-use super::PropertyError;
-use super::oauth::OAuthProperties;
-use super::properties::{HIDDEN, bad_value};
+use super::properties::{Entry, HIDDEN, bad_value};
 use super::supported::Setter;
 use super::value::{self, Expected};
+use super::{ClientConfig, PropertyError};
 use klog_auth::{JaasLogin, LoginModule, SaslCredentials, SaslMechanism, parse_jaas};
 use klog_base::Secret;
-use klog_net::{Security, Tls, TlsSettings, TlsSource, TlsVersion};
+use klog_login::{AWS_MSK_IAM, LoginFault, LoginProperties, TOKEN_COMMAND};
+use klog_net::{Tls, TlsSettings, TlsSource, TlsVersion};
 
 /// The part of the security that a property configures. Kafka's clients ignore properties of a part
 /// that `security.protocol` does not use, and so does klog.
@@ -56,7 +56,9 @@ pub(super) struct SecurityProperties {
     jaas: Option<Secret>,
     username: Option<String>,
     password: Option<Secret>,
-    pub(super) oauth: OAuthProperties,
+    /// Whether the mechanism is AWS_MSK_IAM, which only clients have.
+    is_iam: bool,
+    pub(super) has_command: bool,
     /// Faults of values, which count only if the protocol uses their part.
     faults: Vec<(Option<Part>, PropertyError)>,
     /// Whether a property of TLS or SASL was given.
@@ -71,9 +73,12 @@ impl SecurityProperties {
         }
     }
 
-    /// The settings of all properties together.
-    pub(super) fn finish(mut self) -> Result<Security, Vec<PropertyError>> {
-        let mut security = Security::default();
+    /// Applies all properties together, and returns their faults.
+    pub(super) fn finish(
+        mut self,
+        entries: &[Entry],
+        config: &mut ClientConfig,
+    ) -> Vec<PropertyError> {
         let protocol = self.protocol.unwrap_or_default();
         let counts = |part: &Option<Part>| part.is_none_or(|part| protocol.uses(part));
         let faults = std::mem::take(&mut self.faults).into_iter();
@@ -84,19 +89,19 @@ impl SecurityProperties {
             problems.push(bad_value("security.protocol", "", MISSING_PROTOCOL));
         }
         if protocol.sasl && problems.is_empty() {
-            problems.extend(self.set_login(&mut security).err());
+            problems.extend(self.set_login(entries, config).err());
         }
         if protocol.tls {
             self.tls.identity = match self.keystore {
                 Some(keystore) => vec![keystore],
                 None => self.certificate_chain.into_iter().chain(self.private_key).collect(),
             };
-            security.tls = Some(Tls::new(self.tls));
+            config.security.tls = Some(Tls::new(self.tls));
         }
-        if problems.is_empty() { Ok(security) } else { Err(problems) }
+        problems
     }
 
-    fn set_login(&self, security: &mut Security) -> Result<(), PropertyError> {
+    fn set_login(&self, entries: &[Entry], config: &mut ClientConfig) -> Result<(), PropertyError> {
         let jaas = self.jaas.as_ref().map(|line| {
             parse_jaas(line.expose()).map_err(|fault| {
                 let place = format!("{HIDDEN}; the fault is at column {}", fault.column);
@@ -108,10 +113,23 @@ impl SecurityProperties {
             })
         });
         let jaas = jaas.transpose()?;
+        let ClientConfig { bootstrap, security, .. } = config;
+        let login = LoginProperties { entries, jaas: jaas.as_ref(), bootstrap };
+        let refused = |fault: LoginFault| bad_value(fault.name, HIDDEN, fault.wanted);
+        if self.has_command && self.mechanism != Some(SaslMechanism::OAuthBearer) {
+            return Err(bad_value(TOKEN_COMMAND, HIDDEN, "used with sasl.mechanism=OAUTHBEARER"));
+        }
+        if self.is_iam {
+            return match jaas.as_ref().is_none_or(|it| it.module == LoginModule::AwsIam) {
+                true => login.set_iam(security).map_err(refused),
+                false => {
+                    Err(bad_value("sasl.jaas.config", HIDDEN, "IAMLoginModule for AWS_MSK_IAM"))
+                }
+            };
+        }
         let mechanism = check_mechanism(self.mechanism, jaas.as_ref())?;
         if mechanism == SaslMechanism::OAuthBearer {
-            security.oauth = Some(self.oauth.tokens(jaas.as_ref())?);
-            return Ok(());
+            return login.set_tokens(security).map_err(refused);
         }
         let option = |name| jaas.as_ref().and_then(|login| login.option(name));
         let username = self.username.clone().or(option("username").map(|v| v.expose().to_owned()));
@@ -152,6 +170,7 @@ fn check_mechanism(
         (Some(LoginModule::OAuthBearer), _) => {
             "OAUTHBEARER, as sasl.jaas.config has OAuthBearerLoginModule"
         }
+        (Some(LoginModule::AwsIam), _) => "AWS_MSK_IAM, as sasl.jaas.config has IAMLoginModule",
         (Some(LoginModule::Kerberos), _) => {
             let wanted = "PlainLoginModule, ScramLoginModule or OAuthBearerLoginModule: klog's client has no GSSAPI (Kerberos)";
             return Err(bad_value("sasl.jaas.config", HIDDEN, wanted));
@@ -163,8 +182,7 @@ fn check_mechanism(
 
 const MISSING_PROTOCOL: Expected = "SSL, SASL_SSL or SASL_PLAINTEXT for the properties of TLS and SASL to have an effect, or PLAINTEXT to ignore them";
 
-const MECHANISMS: Expected =
-    "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER: klog's client has no GSSAPI (Kerberos)";
+const MECHANISMS: Expected = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, or AWS_MSK_IAM: klog's client has no GSSAPI (Kerberos)";
 
 const QUOTES: [char; 2] = ['"', '\''];
 
@@ -232,8 +250,9 @@ fn jaas_line(all: &mut SecurityProperties, text: &str) -> Result<(), Expected> {
 }
 
 fn mechanism(all: &mut SecurityProperties, text: &str) -> Result<(), Expected> {
-    all.mechanism = Some(SaslMechanism::named(text).ok_or(MECHANISMS)?);
-    Ok(())
+    (all.mechanism, all.is_iam) =
+        (SaslMechanism::named(text), text.eq_ignore_ascii_case(AWS_MSK_IAM));
+    if all.mechanism.is_some() || all.is_iam { Ok(()) } else { Err(MECHANISMS) }
 }
 
 /// `set!(field = parser)` sets one field.

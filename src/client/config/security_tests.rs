@@ -1,5 +1,5 @@
 use super::*;
-use crate::{ClientConfig, Role};
+use crate::{Role, Security};
 
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule required";

@@ -99,6 +99,8 @@ const SUPPORTED: &[(&[&str], Setter)] = &[
     (&["socket.nagle.disable"], Client(set!(nodelay = value::boolean))),
     (&["socket.keepalive.enable"], Client(set!(keepalive = value::boolean))),
     (&["broker.address.family"], Client(set!(address_family = value::family))),
+    (&["klog.proxy"], Client(|c, v| c.security.dialer.set_proxy(v))),
+    (&["klog.address.map"], Client(|c, v| c.security.dialer.set_address_map(v))),
     (&["allow.auto.create.topics"], Client(set!(allow_auto_create = value::boolean))),
 
     (&["acks", "request.required.acks"], Producer(set!(acks = value::acks))),

@@ -6,7 +6,6 @@ pub(super) const SECURITY: &[(&str, &[&str])] = &[
     (
         "it names Java classes or code of the program, which klog cannot run; `ssl.keystore.location`, `ssl.truststore.location` and `sasl.jaas.config` configure klog",
         &[
-            "sasl.client.callback.handler.class",
             "sasl.login.class",
             "ssl.certificate.verify_cb",
             "ssl.engine.factory.class",
@@ -88,10 +87,7 @@ pub(super) const UNSUPPORTED: &[(&str, &[&str])] = &[
             "sasl.kerberos.ticket.renew.window.factor",
         ],
     ),
-    (
-        "tokens need a signature",
-        &["enable.sasl.oauthbearer.unsecure.jwt", "sasl.oauthbearer.config"],
-    ),
+    ("tokens need a signature", &["enable.sasl.oauthbearer.unsecure.jwt"]),
     (
         "klog's client renews tokens after 80 % of their lifetime, and waits 10 s for an issuer",
         &[
@@ -104,24 +100,6 @@ pub(super) const UNSUPPORTED: &[(&str, &[&str])] = &[
             "sasl.login.refresh.window.jitter",
             "sasl.login.retry.backoff.max.ms",
             "sasl.login.retry.backoff.ms",
-        ],
-    ),
-    (
-        "klog's client gets tokens by client credentials or from a file",
-        &[
-            "sasl.oauthbearer.assertion.algorithm",
-            "sasl.oauthbearer.assertion.claim.aud",
-            "sasl.oauthbearer.assertion.claim.exp.seconds",
-            "sasl.oauthbearer.assertion.claim.iss",
-            "sasl.oauthbearer.assertion.claim.jti.include",
-            "sasl.oauthbearer.assertion.claim.nbf.seconds",
-            "sasl.oauthbearer.assertion.claim.sub",
-            "sasl.oauthbearer.assertion.file",
-            "sasl.oauthbearer.assertion.jwt.template.file",
-            "sasl.oauthbearer.assertion.private.key.file",
-            "sasl.oauthbearer.assertion.private.key.passphrase",
-            "sasl.oauthbearer.assertion.private.key.pem",
-            "sasl.oauthbearer.assertion.template.file",
         ],
     ),
     (

@@ -82,7 +82,10 @@ impl ClientError {
             | ClientError::Connection(cause) => cause,
             _ => return false,
         };
-        let by_security = |cause: &SecurityError| !cause.retriable() || attempts >= 3;
+        let by_security = |cause: &SecurityError| {
+            let is_deferred = matches!(cause, SecurityError::LoginDeferred(_));
+            !cause.retriable() || (attempts >= 3 && !is_deferred)
+        };
         matches!(cause, ConnectionError::Foreign { .. })
             || cause.security().is_some_and(by_security)
     }

@@ -19,20 +19,22 @@ impl OAuthSettings {
     ) -> Result<OAuthSettings, &'static str> {
         let Some(login) = login else { return Ok(OAuthSettings::new(url, "", "")) };
         let text = |name| login.option(name).map_or("", |value| value.expose());
-        let extension = |(name, _): (&str, _)| {
-            let name = name.strip_prefix(EXTENSION)?;
-            Some((
-                name.to_owned(),
-                login.option(&format!("{EXTENSION}{name}"))?.expose().to_owned(),
-            ))
-        };
         let mut settings = OAuthSettings::new(url, text("clientId"), text("clientSecret"));
         settings.scope = text("scope").to_owned();
-        settings.extensions = login.options().filter_map(extension).collect();
-        settings.extensions.dedup();
+        settings.extensions = extensions_of(login, EXTENSION);
         settings.tls = tls_of_issuer(login)?;
         Ok(settings)
     }
+}
+
+/// The options whose names begin with `prefix`, without it.
+pub fn extensions_of(login: &JaasLogin, prefix: &str) -> Vec<(String, String)> {
+    let extension = |(name, _): (&str, _)| {
+        Some((name.strip_prefix(prefix)?.to_owned(), login.option(name)?.expose().to_owned()))
+    };
+    let mut extensions = Vec::from_iter(login.options().filter_map(extension));
+    extensions.dedup();
+    extensions
 }
 
 /// TLS for the servers of an issuer. Java reads it only from the JAAS line; without `ssl.truststore.`

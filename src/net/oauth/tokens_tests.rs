@@ -3,6 +3,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex as SyncMutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
+use tokio::time::Instant;
 
 use super::*;
 
@@ -99,7 +100,8 @@ async fn token_is_shared_until_it_is_old() {
         assert_eq!(token(&tokens.clone()).await.unwrap(), "one");
     }
     assert_eq!(endpoint.requests(), 1);
-    let age = async || tokens.current.lock().await.as_mut().unwrap().renew_at = Instant::now();
+    let age =
+        async || tokens.login.current.lock().await.as_mut().unwrap().renew_at = Instant::now();
 
     age().await;
     *endpoint.answer.lock() = http("503 Service Unavailable", "");
@@ -112,10 +114,10 @@ async fn token_is_shared_until_it_is_old() {
     assert_eq!(token(&tokens).await.unwrap(), "two");
 
     *endpoint.answer.lock() = answer("three");
-    tokens.discard().await;
+    tokens.login.discard(&tokens.login.lease(&Dialer::default()).await.unwrap());
     assert_eq!(token(&tokens).await.unwrap(), "three");
 
-    tokens.current.lock().await.as_mut().unwrap().expires_at = Instant::now();
+    tokens.login.current.lock().await.as_mut().unwrap().expires_at = Instant::now();
     age().await;
     *endpoint.answer.lock() = http("503 Service Unavailable", "");
     let refused = tokens.credentials().await.unwrap_err();
@@ -165,7 +167,7 @@ async fn file_with_a_token_is_read_for_each_login() {
 async fn busy_issuer_is_asked_again_and_may_quote_the_lifetime() {
     let endpoint = Endpoint::start(http("429 Too Many Requests", "")).await;
     let tokens = OAuthTokens::new(endpoint.settings());
-    assert!(tokens.token().await.is_err_and(|error| error.retriable()));
+    assert!(tokens.credentials().await.is_err_and(|error| error.retriable()));
     *endpoint.answer.lock() = http("200 OK", r#"{"access_token":"abc","expires_in":"599"}"#);
     assert_eq!(token(&OAuthTokens::new(endpoint.settings())).await.as_deref(), Ok("abc"));
 }

@@ -59,6 +59,11 @@ impl HttpUrl {
         self.uri.scheme() == Some(&Scheme::HTTPS)
     }
 
+    /// The value of the header `Host`.
+    pub fn authority(&self) -> &str {
+        self.uri.authority().map_or("", |authority| authority.as_str())
+    }
+
     /// Whether the server is on this machine.
     pub fn is_local(&self) -> bool {
         self.host == "localhost" || self.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
@@ -69,8 +74,7 @@ impl HttpUrl {
 impl fmt::Display for HttpUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme = if self.is_secure() { "https" } else { "http" };
-        let host = self.uri.authority().map_or("", |authority| authority.as_str());
-        write!(f, "{scheme}://{host}{}", self.uri.path())
+        write!(f, "{scheme}://{}{}", self.authority(), self.uri.path())
     }
 }
 

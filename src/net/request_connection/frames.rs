@@ -8,7 +8,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use bytestring::ByteString;
 use tokio::io::AsyncReadExt;
 
-use super::{CloseSignal, ConnectionError, InFlightQueue};
+use super::{CloseSignal, ConnectionError, InFlightQueue, UNANSWERED_ID};
 use crate::SecurityError;
 use crate::security_error::explain;
 use crate::stream::ReadHalf;
@@ -119,6 +119,9 @@ impl Reader {
 
     fn deliver(&mut self, frame: Bytes) -> Result<(), ConnectionError> {
         let correlation_id = frame.clone().get_i32(); // the size check guarantees these four bytes
+        if correlation_id == UNANSWERED_ID {
+            return Ok(());
+        }
         let first = self
             .in_flight_queue
             .lock()

@@ -1,14 +1,17 @@
 //! The login of a connection with SASL, and its renewal (KIP-368).
 
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::setup::host_of;
 use super::writer::Writer;
 use super::{ConnectionError, RequestConnection};
-use crate::{OAuthTokens, Security, SecurityError};
-use klog_auth::{SaslClient, SaslCredentials};
-use klog_base::ErrorCode;
+use crate::oauth::without_secrets;
+use crate::{RenewingLogin, Security, SecurityError};
+use klog_auth::{SaslClient, SaslCredentials, SaslMechanism};
+use klog_base::{ErrorCode, Secret};
 use klog_wire::SecretBytes;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use klog_wire::sasl_handshake::SaslHandshakeRequest;
@@ -19,32 +22,12 @@ const HANDSHAKE_VERSION: i16 = 1;
 const MIN_SESSION: Duration = Duration::from_millis(1100);
 /// The time for fetching a token before the next login needs it, so that requests do not wait.
 const PREPARATION: Duration = Duration::from_secs(10);
-
-/// Where the credentials of a login come from.
-pub(super) enum LoginSource {
-    Password(SaslCredentials),
-    /// Each login needs a valid token.
-    Tokens(OAuthTokens),
-}
-
-impl LoginSource {
-    /// `None` for a listener without SASL.
-    pub(super) fn of(security: &Security) -> Option<LoginSource> {
-        let tokens = security.oauth.clone().map(LoginSource::Tokens);
-        tokens.or_else(|| security.sasl.clone().map(LoginSource::Password))
-    }
-
-    async fn credentials(&self) -> Result<SaslCredentials, SecurityError> {
-        match self {
-            LoginSource::Password(credentials) => Ok(credentials.clone()),
-            LoginSource::Tokens(tokens) => tokens.credentials().await,
-        }
-    }
-}
+/// The words with which Amazon MSK refuses a login that may succeed a little later.
+const DEFERRALS: [&str; 2] = ["Too many connects", "Session too short"];
 
 /// A login that can be repeated.
 pub(super) struct Login {
-    source: LoginSource,
+    security: Security,
     /// The version of SaslAuthenticate.
     version: i16,
     renew_at: Option<Instant>,
@@ -54,13 +37,13 @@ impl Login {
     /// # Errors
     /// `NoSasl` for a broker that has no SaslAuthenticate at all.
     pub(super) fn new(
-        source: LoginSource,
+        security: Security,
         connection: &RequestConnection,
     ) -> Result<Login, ConnectionError> {
         let version = connection
             .version::<SaslAuthenticateRequest>()
             .map_err(|_| ConnectionError::insecure(connection.address(), SecurityError::NoSasl))?;
-        Ok(Login { source, version, renew_at: None })
+        Ok(Login { security, version, renew_at: None })
     }
 
     /// Whether the session has to be renewed before the next request. The broker would close the
@@ -68,26 +51,80 @@ impl Login {
     pub(super) fn is_due(&self) -> bool {
         let Some(renew_at) = self.renew_at else { return false };
         let now = Instant::now();
-        if let LoginSource::Tokens(tokens) = &self.source
+        if let Some(login) = self.security.renewing()
             && now + PREPARATION >= renew_at
         {
-            tokens.prepare();
+            login.prepare(&self.security.dialer);
         }
         now >= renew_at
     }
 
     /// Logs in, or renews the session.
     pub(super) async fn run(&mut self, writer: &mut Writer) -> Result<(), ConnectionError> {
+        match (self.security.renewing().cloned(), self.security.sasl.clone()) {
+            (Some(login), _) => self.run_with_lease(&login, writer).await,
+            (None, Some(it)) => self.exchange(it.mechanism.name(), &it, writer).await,
+            (None, None) => Ok(()),
+        }
+    }
+
+    async fn run_with_lease(
+        &mut self,
+        login: &RenewingLogin,
+        writer: &mut Writer,
+    ) -> Result<(), ConnectionError> {
+        let (address, is_renewal) = (writer.address.clone(), self.renew_at.is_some());
+        let insecure = |cause: SecurityError| ConnectionError::insecure(&address, cause);
+        let lease = login.lease(&self.security.dialer).await.map_err(insecure)?;
+        let (credential, name) = (&lease.credential, login.source.mechanism());
+        let proof = login.source.proof(credential, host_of(&address)).map_err(insecure)?;
+        let (username, mechanism) = (credential.name.clone(), SaslMechanism::OAuthBearer);
+        let mut credentials = SaslCredentials::new(mechanism, &username, proof.expose());
+        credentials.extensions.clone_from(&login.extensions);
+        let Err(error) = self.exchange(name, &credentials, writer).await else {
+            lease.was_accepted.store(true, Relaxed);
+            return Ok(());
+        };
+        let session_token = credential.session_token.as_ref().map_or("", Secret::expose);
+        let message = match error.security() {
+            Some(SecurityError::LoginRefused { message, .. }) => {
+                without_secrets(message, &[proof.expose(), session_token])
+            }
+            Some(SecurityError::MechanismNotEnabled { enabled, .. })
+                if name != mechanism.name() =>
+            {
+                format!("the listener enables only {}", enabled.join(", "))
+            }
+            _ => return Err(error),
+        };
+        login.discard(&lease);
+        // Only the refusal of a new credential on a new connection is final.
+        let is_deferred =
+            lease.was_accepted.load(Relaxed) || DEFERRALS.iter().any(|it| message.contains(it));
+        Err(insecure(if is_renewal || is_deferred {
+            SecurityError::LoginDeferred(message)
+        } else if self.security.cloud.is_some() {
+            SecurityError::CloudLoginRefused { mechanism: name, message }
+        } else {
+            SecurityError::LoginRefused { username, mechanism, message }
+        }))
+    }
+
+    /// If `name` is not the mechanism of the credentials, their password is the only message.
+    async fn exchange(
+        &mut self,
+        name: &'static str,
+        credentials: &SaslCredentials,
+        writer: &mut Writer,
+    ) -> Result<(), ConnectionError> {
         let address = writer.address.clone();
         let insecure = |cause: SecurityError| ConnectionError::insecure(&address, cause);
-        let credentials = self.source.credentials().await.map_err(insecure)?;
         let mechanism = credentials.mechanism;
         let refused = |message: String| {
             let username = credentials.username.clone();
             SecurityError::LoginRefused { username, mechanism, message }
         };
-        let handshake =
-            SaslHandshakeRequest { mechanism: mechanism.name().into(), ..Default::default() };
+        let handshake = SaslHandshakeRequest { mechanism: name.into(), ..Default::default() };
         let answer = writer.call(&handshake, HANDSHAKE_VERSION).await?;
         match ErrorCode::from_wire(answer.error_code) {
             ErrorCode::None => {}
@@ -103,16 +140,16 @@ impl Login {
 
         let mut nonce = [0; 18];
         getrandom::fill(&mut nonce).map_err(|cause| insecure(refused(cause.to_string())))?;
-        let (mut client, first) = SaslClient::start(&credentials, nonce);
+        let (mut client, first) = match name == mechanism.name() {
+            true => SaslClient::start(credentials, nonce),
+            false => (SaslClient::Plain, credentials.password.expose().into()),
+        };
         let mut token = Some(first);
         while let Some(auth_bytes) = token {
             let auth_bytes = SecretBytes(auth_bytes.into());
             let request = SaslAuthenticateRequest { auth_bytes, ..Default::default() };
             let answer = writer.call(&request, self.version).await?;
             if answer.error_code != 0 {
-                if let LoginSource::Tokens(tokens) = &self.source {
-                    tokens.discard().await;
-                }
                 let code = ErrorCode::from_wire(answer.error_code);
                 let message =
                     answer.error_message.map_or(code.to_string(), |text| text.to_string());

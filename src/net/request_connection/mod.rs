@@ -33,6 +33,9 @@ use login::Login;
 pub use error::ConnectionError;
 pub use settings::{AddressFamily, ConnectionSettings, Security};
 
+/// The id of all requests that have no response. Azure Event Hubs answers them anyway.
+const UNANSWERED_ID: i32 = 1 << 30;
+
 struct QueuedRequest {
     pieces: Vec<Bytes>,
     completion: Completion,
@@ -247,7 +250,8 @@ impl RequestConnection {
         request: &R,
         version: i16,
     ) -> Result<impl Future<Output = Result<(), ConnectionError>> + use<R>, ConnectionError> {
-        let pieces = self.encode(request, version)?.pieces;
+        let pieces = frames::encode(request, version, UNANSWERED_ID, &self.client_id)
+            .map_err(|detail| self.protocol(detail))?;
         let (written, receiver) = oneshot::channel();
         let completion = Completion::Written(written);
         self.outgoing.send(QueuedRequest { pieces, completion }).map_err(|_| self.close_cause())?;
@@ -305,7 +309,7 @@ impl RequestConnection {
     }
 
     fn next_id(&self) -> i32 {
-        self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & i32::MAX
+        self.next_correlation_id.fetch_add(1, Ordering::Relaxed) & (UNANSWERED_ID - 1)
     }
 
     fn protocol(&self, detail: String) -> ConnectionError {

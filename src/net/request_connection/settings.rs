@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use bytestring::ByteString;
 
-use crate::{OAuthTokens, Tls};
+use crate::{Dialer, OAuthTokens, RenewingLogin, Tls};
 use klog_auth::SaslCredentials;
 
 /// Settings of an outgoing connection.
@@ -34,6 +34,9 @@ pub struct ConnectionSettings {
     pub lost_after: Option<Duration>,
     /// The addresses of a host name to use.
     pub address_family: AddressFamily,
+    /// Whether to connect again with an older version of ApiVersions if the server closes the
+    /// connection at that request, as Azure Event Hubs does.
+    pub tries_older_versions: bool,
     /// Encryption and authentication.
     pub security: Security,
 }
@@ -48,6 +51,23 @@ pub struct Security {
     pub sasl: Option<SaslCredentials>,
     /// Tokens for a login with OAUTHBEARER, instead of [`Self::sasl`].
     pub oauth: Option<OAuthTokens>,
+    /// A login that only properties set up, instead of both: Amazon's IAM, Google, Azure, Strimzi,
+    /// an assertion or a command.
+    pub cloud: Option<RenewingLogin>,
+    /// A proxy, or other addresses for the brokers. `klog.proxy`, `klog.address.map`
+    pub dialer: Dialer,
+}
+
+impl Security {
+    /// The name of the SASL mechanism; `None` without a login.
+    pub fn mechanism(&self) -> Option<&'static str> {
+        let of_password = self.sasl.as_ref().map(|sasl| sasl.mechanism.name());
+        self.renewing().map(|login| login.source.mechanism()).or(of_password)
+    }
+
+    pub(super) fn renewing(&self) -> Option<&RenewingLogin> {
+        self.cloud.as_ref().or(self.oauth.as_ref().map(|tokens| &tokens.login))
+    }
 }
 
 impl Default for ConnectionSettings {
@@ -65,6 +85,7 @@ impl Default for ConnectionSettings {
             keepalive: false,
             lost_after: None,
             address_family: AddressFamily::Any,
+            tries_older_versions: false,
             security: Security::default(),
         }
     }

@@ -1,7 +1,6 @@
 //! Opens a connection: resolves the address, connects, performs the TLS handshake, fetches the
 //! broker's API versions, and logs in.
 
-use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,10 +10,11 @@ use futures_util::future::BoxFuture;
 use socket2::TcpKeepalive;
 use tokio::net::TcpStream;
 
-use super::login::{Login, LoginSource};
+use super::login::Login;
 use super::{AddressFamily, ConnectionError, ConnectionSettings, RequestConnection, frames};
-use crate::Stream;
+use crate::{SecurityError, Stream};
 use klog_base::ErrorCode;
+use klog_dial::DialError;
 use klog_wire::Request;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 
@@ -22,6 +22,10 @@ use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 const SOFTWARE_NAME: &str = "klog";
 /// The time between signs of life that an idle connection asks of the peer's machine.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// Amazon MSK counts the logins of each second.
+const DEFERRAL_PAUSE: Duration = Duration::from_secs(1);
+/// The oldest version of ApiVersions whose answer has the cluster's features.
+const FEATURES_VERSION: i16 = 3;
 
 impl RequestConnection {
     /// Connects to `host:port` and fetches the supported API versions.
@@ -39,88 +43,132 @@ impl RequestConnection {
         address: &str,
         settings: &ConnectionSettings,
     ) -> Result<Arc<RequestConnection>, ConnectionError> {
-        if let Some(tokens) = &settings.security.oauth {
-            // The broker does not wait for a token as long as for a login.
-            let ready = tokens.credentials().await;
-            ready.map_err(|cause| ConnectionError::insecure(address, cause))?;
-        }
+        let ready = fetch_credentials(settings).await;
+        ready.map_err(|cause| ConnectionError::insecure(address, cause))?;
         let connected = AtomicBool::new(false);
         let set_up = async {
-            let stream = connect(address, settings).await?;
-            connected.store(true, Ordering::Relaxed);
-            let stream = match &settings.security.tls {
-                None => Stream::Plain(stream),
-                Some(tls) => {
-                    let secured = tls.connect(host_of(address), stream).await;
-                    secured.map_err(|cause| ConnectionError::insecure(address, cause))?
-                }
-            };
-            let connection =
-                Arc::new(RequestConnection::start(stream, address.to_owned(), settings));
-            let versions = negotiate(&connection, settings).await?;
-            let mut connection = Arc::into_inner(connection)
-                .ok_or(ConnectionError::Closed { address: address.into() })?;
-            connection.versions = versions
-                .api_keys
-                .iter()
-                .map(|a| (a.api_key, (a.min_version, a.max_version)))
-                .collect();
-            let settled =
-                versions.finalized_features.iter().find(|f| *f.name == *"transaction.version");
-            connection.transaction_version = settled.map_or(0, |feature| feature.max_version_level);
-            if let Some(source) = LoginSource::of(&settings.security) {
-                let login = Login::new(source, &connection)?;
-                connection.log_in(login).await?;
+            let connection = greet_in_any_version(address, settings, &connected).await?;
+            if settings.security.mechanism().is_some() {
+                connection.log_in(Login::new(settings.security.clone(), &connection)?).await?;
             }
             Ok(Arc::new(connection))
         };
-        tokio::time::timeout(settings.connect_timeout, set_up).await.unwrap_or_else(|_| {
-            let (after, connected) = (settings.connect_timeout, connected.load(Ordering::Relaxed));
-            Err(ConnectionError::SetupTimedOut { address: address.into(), after, connected })
-        })
+        let opened =
+            tokio::time::timeout(settings.connect_timeout, set_up).await.unwrap_or_else(|_| {
+                let (after, connected) =
+                    (settings.connect_timeout, connected.load(Ordering::Relaxed));
+                Err(ConnectionError::SetupTimedOut { address: address.into(), after, connected })
+            });
+        if let Err(error) = &opened
+            && let Some(SecurityError::LoginDeferred(_)) = error.security()
+        {
+            tokio::time::sleep(DEFERRAL_PAUSE).await;
+        }
+        opened
     }
 }
 
+/// Comes before the connection: a broker does not wait long for a login.
+async fn fetch_credentials(settings: &ConnectionSettings) -> Result<(), SecurityError> {
+    let security = &settings.security;
+    let Some(login) = security.renewing() else { return Ok(()) };
+    // The single request to an issuer has its own limit.
+    let limit = if security.cloud.is_some() { settings.request_timeout } else { Duration::MAX };
+    let leased = tokio::time::timeout(limit, login.lease(&security.dialer)).await.map_err(|_| {
+        let (origin, detail) =
+            ("the login's program or server".to_owned(), format!("no answer within {limit:?}"));
+        SecurityError::Credentials { origin, detail, may_recover: true }
+    });
+    leased?.map(drop)
+}
+
+async fn greet_in_any_version(
+    address: &str,
+    settings: &ConnectionSettings,
+    connected: &AtomicBool,
+) -> Result<RequestConnection, ConnectionError> {
+    let api = ApiVersionsRequest::API;
+    let mut greeted = Err(ConnectionError::Closed { address: address.into() });
+    for version in [api.versions.max, FEATURES_VERSION, 0, FEATURES_VERSION] {
+        greeted = match (greet(address, settings, version, connected).await, greeted) {
+            (Err(_), Ok(without_features)) => return Ok(without_features),
+            (next, _) => next,
+        };
+        let tries_again = match &mut greeted {
+            // A broker that was only restarting has features, which version 0 leaves out.
+            Ok(it) => {
+                let offered = it.versions.get_mut(&api.key).map(|(_, newest)| {
+                    // Later requests must not use a version that ends the connection either.
+                    std::mem::replace(newest, version.min(*newest))
+                });
+                version == 0 && offered >= Some(FEATURES_VERSION)
+            }
+            Err(error @ (ConnectionError::Closed { .. } | ConnectionError::Broken { .. })) => {
+                settings.tries_older_versions && version > 0 && error.retriable()
+            }
+            Err(_) => false,
+        };
+        if !tries_again {
+            break;
+        }
+    }
+    greeted
+}
+
+/// A new connection that knows the server's APIs, from ApiVersions in `version`.
+async fn greet(
+    address: &str,
+    settings: &ConnectionSettings,
+    version: i16,
+    connected: &AtomicBool,
+) -> Result<RequestConnection, ConnectionError> {
+    let stream = connect(address, settings).await?;
+    connected.store(true, Ordering::Relaxed);
+    let stream = match &settings.security.tls {
+        None => Stream::Plain(stream),
+        Some(tls) => {
+            let secured = tls.connect(host_of(address), stream).await;
+            secured.map_err(|cause| ConnectionError::insecure(address, cause))?
+        }
+    };
+    let connection = Arc::new(RequestConnection::start(stream, address.to_owned(), settings));
+    let versions = negotiate(&connection, settings, version).await?;
+    let mut connection =
+        Arc::into_inner(connection).ok_or(ConnectionError::Closed { address: address.into() })?;
+    connection.versions =
+        versions.api_keys.iter().map(|a| (a.api_key, (a.min_version, a.max_version))).collect();
+    let settled = versions.finalized_features.iter().find(|f| *f.name == *"transaction.version");
+    connection.transaction_version = settled.map_or(0, |feature| feature.max_version_level);
+    Ok(connection)
+}
+
 /// The host in `host:port`, without the brackets of an IPv6 address.
-fn host_of(address: &str) -> &str {
+pub(super) fn host_of(address: &str) -> &str {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
 }
 
-/// Tries the host's addresses one after the other.
 async fn connect(
     address: &str,
     settings: &ConnectionSettings,
 ) -> Result<TcpStream, ConnectionError> {
-    let resolve = |cause| ConnectionError::Resolve { address: address.into(), cause };
-    let found = tokio::net::lookup_host(address).await.map_err(|e| resolve(Some(Arc::new(e))))?;
-    let wanted = |a: &SocketAddr| match settings.address_family {
-        AddressFamily::Any => true,
-        AddressFamily::V4 => a.is_ipv4(),
-        AddressFamily::V6 => a.is_ipv6(),
+    let is_wanted: fn(&SocketAddr) -> bool = match settings.address_family {
+        AddressFamily::Any => |_| true,
+        AddressFamily::V4 => SocketAddr::is_ipv4,
+        AddressFamily::V6 => SocketAddr::is_ipv6,
     };
-    let mut last = resolve(None);
-    for socket_address in found.filter(wanted) {
-        let attempt = TcpStream::connect(socket_address);
-        let connected = match settings.lost_after {
-            None => attempt.await,
-            Some(limit) => {
-                let late = |_| Err(ErrorKind::TimedOut.into());
-                tokio::time::timeout(limit, attempt).await.unwrap_or_else(late)
-            }
-        };
-        match connected {
-            Ok(stream) => {
-                set_options(&stream, settings);
-                return Ok(stream);
-            }
-            Err(cause) => {
-                let address = address.into();
-                last = ConnectionError::Connect { address, cause: Arc::new(cause) };
-            }
+    let dialed = settings.security.dialer.dial(address, is_wanted, settings.lost_after).await;
+    dialed.inspect(|stream| set_options(stream, settings)).map_err(|error| match error {
+        DialError::Resolve(cause) => {
+            ConnectionError::Resolve { address: address.into(), cause: cause.map(Arc::new) }
         }
-    }
-    Err(last)
+        DialError::Connect(cause) => {
+            ConnectionError::Connect { address: address.into(), cause: Arc::new(cause) }
+        }
+        DialError::Refused(reason) => {
+            ConnectionError::insecure(address, SecurityError::Proxy(reason))
+        }
+    })
 }
 
 /// Ignores errors: none of these options changes what is sent.
@@ -142,19 +190,18 @@ fn set_options(stream: &TcpStream, settings: &ConnectionSettings) {
     }
 }
 
-/// Sends ApiVersions in klog's newest version. A broker that does not support it responds in
+/// Sends ApiVersions in `version`. A broker that does not support it responds in
 /// version 0, with UNSUPPORTED_VERSION and the versions that it supports.
 async fn negotiate(
     connection: &Arc<RequestConnection>,
     settings: &ConnectionSettings,
+    mut version: i16,
 ) -> Result<ApiVersionsResponse, ConnectionError> {
     let request = ApiVersionsRequest {
         client_software_name: SOFTWARE_NAME.into(),
         client_software_version: env!("CARGO_PKG_VERSION").into(),
         ..ApiVersionsRequest::default()
     };
-    let newest = ApiVersionsRequest::API.versions.max;
-    let mut version = newest;
     loop {
         let answer =
             connection.enqueue(&request, version)?.frame.wait(settings.request_timeout).await?;

@@ -31,6 +31,7 @@ pub use handshake_error::HandshakeError;
 pub use listener::{ClientAuth, ListenerTls, ListenerTlsSettings};
 pub(super) use session::TlsSession;
 pub use settings::{TlsSettings, TlsSource, TlsVersion};
+pub use store::read_private_key;
 
 use super::security_error::explain;
 use super::{SecurityError, Stream};

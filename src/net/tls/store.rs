@@ -92,6 +92,19 @@ pub(super) fn read(
     })
 }
 
+/// The private key of a source, in DER.
+///
+/// # Errors
+/// `Store`.
+pub fn read_private_key(
+    source: &TlsSource,
+    password: Option<&Secret>,
+) -> Result<Vec<u8>, SecurityError> {
+    let key = read(source, password, password)?.keys.pop();
+    let (name, detail) = (source.to_string(), "it has no private key".to_owned());
+    Ok(key.ok_or(SecurityError::Store { name, detail })?.secret_der().to_vec())
+}
+
 fn read_file(path: &Path) -> Result<Vec<u8>, StoreFault> {
     let unreadable = |cause: std::io::Error| StoreFault::Unreadable(cause.to_string());
     let file = std::fs::File::open(path).map_err(unreadable)?;

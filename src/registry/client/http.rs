@@ -133,6 +133,8 @@ impl Transport {
             method: method.clone(),
             authorization: self.settings.authorization.clone(),
             body: body.as_ref().map(|body| (CONTENT_TYPE, body.to_string())),
+            headers: Vec::new(),
+            dialer: self.settings.dialer.clone(),
         };
         let answer = request.send_within(&url, &self.settings.tls, timeout, MAX_ANSWER_BYTES).await;
         let HttpAnswer { status, body } = answer.map_err(unreachable)?;

@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 
 use klog_auth::{SaslCredentials, SaslMechanism};
 use klog_base::Secret;
-use klog_net::{HttpUrl, OAuthUrl, Tls};
+use klog_net::{Dialer, HttpUrl, OAuthUrl, Tls};
 
 const PREFIX: &str = "schema.registry.";
 
@@ -18,6 +18,7 @@ pub struct Settings {
     /// The value of the header `Authorization`.
     pub(super) authorization: Option<Secret>,
     pub(super) tls: Tls,
+    pub dialer: Dialer,
 }
 
 /// Why the properties are refused. No message has a password.
@@ -114,7 +115,12 @@ impl Settings {
             (Some(it), None) => Some(format!("Basic {}", STANDARD.encode(it))),
             (None, token) => token.map(|token| format!("Bearer {token}")),
         };
-        Ok(Some(Settings { urls, authorization: authorization.map(Secret::new), tls }))
+        Ok(Some(Settings {
+            urls,
+            authorization: authorization.map(Secret::new),
+            tls,
+            dialer: Dialer::default(),
+        }))
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use bytes::BufMut as _;
-use klog::base::{Cursor, TopicId, put_uvarint};
+use bytes::{BufMut as _, Bytes};
+use klog::base::{Cursor, ErrorCode, TopicId, put_uvarint};
 use klog::wire::api_versions::ApiVersionsRequest;
 use klog::wire::{Api, Field, Fields, Request, Schema, Type, decode_response_header};
 use serde_json::{Map, Value, json};
@@ -89,6 +89,44 @@ impl AnyApi {
             self.response,
             (version, self.api.flexible(version)),
         ))
+    }
+
+    /// A response with `code` in place of the first error code of each structure.
+    pub fn with_error(&self, version: i16, frame: Bytes, code: ErrorCode) -> Bytes {
+        let mut changed = frame.to_vec();
+        let (_, body) = decode_response_header(self.api, version, frame).expect("a header");
+        let form = (version, self.api.flexible(version));
+        set_errors(&mut Cursor::new(body), self.response, form, code, &mut changed);
+        changed.into()
+    }
+}
+
+/// `input` reads a copy of the end of `frame`.
+fn set_errors(
+    input: &mut Cursor,
+    schema: &'static Schema,
+    form: Form,
+    code: ErrorCode,
+    frame: &mut [u8],
+) {
+    let mut fields = Cursor::new(input.rest().clone());
+    get_fields(input, schema, form);
+    for field in untagged(schema, form.0) {
+        match field.ty {
+            _ if field.name == "error_code" => {
+                let at = frame.len() - fields.remaining();
+                return frame[at..at + 2].copy_from_slice(&code.to_wire().to_be_bytes());
+            }
+            Type::Array(Type::Struct(inner)) => {
+                let count = if form.1 {
+                    fields.uvarint().unwrap() as i32 - 1
+                } else {
+                    fields.i32().unwrap()
+                };
+                (0..count).for_each(|_| set_errors(&mut fields, inner, form, code, frame));
+            }
+            ty => drop(get(&mut fields, ty, form)),
+        }
     }
 }
 

@@ -114,7 +114,7 @@ impl User {
     }
 }
 
-fn finish(command: Command, input: &[u8]) -> Said {
+pub fn finish(command: Command, input: &[u8]) -> Said {
     let mut command = assert_cmd::Command::from_std(command);
     let output = command.write_stdin(input).timeout(PATIENCE).output().expect("klog runs");
     let text = |bytes| String::from_utf8(bytes).expect("klog prints UTF-8");

@@ -1,0 +1,58 @@
+//! Reads `~/.aws/config` and `~/.aws/credentials`.
+
+use crate::source::{Fetched, configured_path, read_text};
+
+/// Profile, key and value of each line; later ones win.
+#[derive(Default)]
+pub struct AwsProfiles(Vec<[String; 3]>);
+
+impl AwsProfiles {
+    pub async fn read() -> Fetched<AwsProfiles> {
+        let mut profiles = AwsProfiles::default();
+        for (variable, default) in [
+            ("AWS_CONFIG_FILE", ".aws/config"),
+            ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials"),
+        ] {
+            if let Some(path) = configured_path(variable, default).filter(|path| path.exists()) {
+                profiles.add(&read_text(&path).await?);
+            }
+        }
+        Ok(profiles)
+    }
+
+    fn add(&mut self, text: &str) {
+        // The lines of a nested setting, such as `s3`, are indented more than its key.
+        let (mut profile, mut nested_below) = ("", usize::MAX);
+        for line in text.lines().filter(|line| !line.trim_start().starts_with(['#', ';'])) {
+            let indent = line.len() - line.trim_start().len();
+            if let Some((name, _)) = line.trim().strip_prefix('[').and_then(|it| it.split_once(']'))
+            {
+                profile = name.trim().trim_start_matches("profile ").trim().trim_matches('"');
+                nested_below = usize::MAX;
+            } else if let Some((key, value)) =
+                line.split_once('=').filter(|_| indent <= nested_below)
+            {
+                let value = value.split(" #").next().unwrap_or_default().trim();
+                nested_below = if value.is_empty() { indent } else { usize::MAX };
+                self.0.push([profile.to_owned(), key.trim().to_lowercase(), value.to_owned()]);
+            }
+        }
+    }
+
+    pub fn get(&self, profile: &str, key: &str) -> Option<String> {
+        let [.., value] = self.0.iter().rfind(|line| line[0] == profile && line[1] == key)?;
+        (!value.is_empty()).then(|| value.clone())
+    }
+}
+
+#[test]
+fn profiles_skip_comments_and_nested_settings() {
+    let mut profiles = AwsProfiles::default();
+    profiles.add(
+        "[profile a] # x\r\nRegion = one # y\r\n;region=no\r\ns3 =\r\n  region = no\r\nk=old\r\n",
+    );
+    profiles.add("[sso-session a]\nregion=no\n[a]\n  k = new=\n");
+    assert_eq!(profiles.get("a", "region").as_deref(), Some("one"));
+    assert_eq!(profiles.get("a", "k").as_deref(), Some("new="));
+    assert_eq!(profiles.get("default", "k"), None);
+}

@@ -1,0 +1,72 @@
+//! Proxies and mapped addresses, for names that the client cannot resolve.
+
+use harness::managed::bastion::{self, LOGIN};
+use harness::managed::cloud::Cloud;
+use harness::managed::gateway::Gateway;
+use harness::managed::unresolvable;
+use harness::ports::free_address;
+use harness::server::Server;
+use harness::toolkit::{User, field};
+
+fn hidden(address: &str) -> String {
+    address.replace("127.0.0.1", &unresolvable("host"))
+}
+
+#[test]
+fn broker_and_registry_are_reached_in_each_way() {
+    let (data, address, registry) = (tempfile::tempdir().unwrap(), free_address(), free_address());
+    let (name, proxy) = (hidden(&address), bastion::start());
+    let _server = Server::start_at_with(
+        data.path(),
+        &address,
+        &["--advertise", &name, "--registry", &registry],
+    );
+    let findings = User::at(&address).findings();
+    assert!(field(&findings, "unreachable", "cause").contains("klog.proxy"), "{findings:?}");
+    let mut written = String::new();
+    for way in [
+        format!("klog.proxy=socks5h://{LOGIN}@{proxy}"),
+        format!("klog.proxy=http://{LOGIN}@{proxy}"),
+        format!("klog.address.map={name}={address},{}={registry}", hidden(&registry)),
+    ] {
+        let user = User::at(&name).with(&format!("-X {way}"));
+        user.feed("produce t", "a\n").ok();
+        written += "a\n";
+        assert_eq!(user.run("consume t -e").ok(), written);
+        user.until_found(&[]);
+        User { options: Vec::new() }
+            .run(&format!("schemas list --registry http://{} -X {way}", hidden(&registry)))
+            .ok();
+    }
+}
+
+#[test]
+fn issuer_is_reached_through_the_proxy() {
+    let (cloud, gateway, proxy) = (Cloud::start(Vec::new()), Gateway::start(), bastion::start());
+    let (broker, issuer) = (&gateway.address, hidden(&cloud.address));
+    let user = User::at(broker).with(&format!(
+        "-X klog.proxy=socks5h://{LOGIN}@{proxy} -X klog.address.map={broker}={broker} \
+         -X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=OAUTHBEARER \
+         -X sasl.oauthbearer.token.endpoint.url=http://{issuer}/token \
+         -X sasl.oauthbearer.client.id=me -X sasl.oauthbearer.client.secret=planted-secret"
+    ));
+    user.run("topics list").ok();
+}
+
+#[test]
+fn faults_of_a_proxy_are_named_without_its_password() {
+    let (user, proxy) = (User::at(&hidden(&free_address())), bastion::start());
+    for (url, code, cause) in [
+        ("socks5h://", 1, "needs a user and a password"),
+        ("http://", 1, "needs a user and a password"),
+        ("socks5h://me:planted@", 1, "refused the user or the password"),
+        ("http://me:planted@", 1, "refused the user or the password"),
+        ("me:planted@", 2, "must be socks5h://"),
+    ] {
+        for command in ["topics list", "doctor --timeout 60s"] {
+            let said = user.run(&format!("{command} -vv -X klog.proxy={url}{proxy}"));
+            said.has(code, &[cause]);
+            assert!(!format!("{said:?}").contains("planted"), "{said:?}");
+        }
+    }
+}
