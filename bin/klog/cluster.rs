@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use klog_base::TopicName;
-use klog_client::{Admin, Isolation, OffsetSpec, TopicDescription};
+use klog_client::{Admin, Isolation, OffsetSpec, TopicDescription, Withheld};
 use klog_survey::lookup::{self, OffsetsError};
 pub use klog_survey::lookup::{Offsets, Partition};
 
@@ -51,4 +51,16 @@ pub fn explain_offsets(error: OffsetsError) -> anyhow::Error {
         OffsetsError::Client(cause) => explain(cause),
         OffsetsError::Partition { cause, .. } => explain(cause).context(failed),
     }
+}
+
+/// Explains the empty cells of a detail that the cluster withholds.
+pub fn note_withheld(detail: &str, reason: Withheld) {
+    crate::output::note(format!("cannot show {detail}: {reason}"));
+}
+
+/// Whether the user may not describe the cluster, so that an empty list proves nothing.
+pub async fn is_restricted(admin: &Admin) -> bool {
+    klog_survey::settings::acls(admin)
+        .await
+        .is_err_and(|it| it.withheld() == Some(Withheld::Denied))
 }

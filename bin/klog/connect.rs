@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use klog_base::{ErrorCode, decode_properties};
 use klog_client::{
     Client, ClientConfig, ClientError, ConnectionError, ConsumeError, ProduceError, PropertyError,
-    Role, TransactionError, parse_properties, shared_properties,
+    Role, TransactionError, Withheld, parse_properties, shared_properties,
 };
 use klog_login::{Placeholders, TOKEN_COMMAND};
 use klog_registry::client::{Settings, is_property, is_supported, tls_property};
@@ -420,6 +420,9 @@ impl Failure {
                 }
                 ClientError::TimedOut { .. } => {
                     return Some("--timeout sets a longer limit".into());
+                }
+                error if error.withheld() == Some(Withheld::Absent) => {
+                    return Some(Withheld::Absent.to_string());
                 }
                 error => error.code(),
             },

@@ -10,6 +10,11 @@ pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
             _ => "use the listener of a broker with -b HOST:PORT",
         });
     }
+    if let ConnectionError::Unsupported { api: "InitProducerId", .. } = error {
+        return Some(
+            "the cluster has neither transactions nor idempotence; -X enable.idempotence=false writes without them",
+        );
+    }
     Some(match error.security()? {
         SecurityError::NotTls | SecurityError::ClosedInHandshake => {
             "-X security.protocol=PLAINTEXT connects without TLS; SASL_PLAINTEXT also logs in"

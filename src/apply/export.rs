@@ -10,7 +10,7 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 use crate::claims::topic_of;
-use crate::state::{MissingRight, Section, State, Values};
+use crate::state::{Section, State, Unreadable, Values};
 use crate::tree::{Tree, leaf};
 use crate::{DEFAULT, UNMANAGED};
 
@@ -37,7 +37,7 @@ pub struct TopicScope {
 #[derive(Clone, Debug)]
 pub enum Omission {
     HiddenTopics,
-    HiddenSection { name: String, right: MissingRight },
+    HiddenSection { name: String, reason: Unreadable },
     Secret { key: String },
 }
 
@@ -45,7 +45,7 @@ impl fmt::Display for Omission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Omission::HiddenTopics => f.write_str("any topic that this user may not describe"),
-            Omission::HiddenSection { name, right } => write!(f, "{name}: {right}"),
+            Omission::HiddenSection { name, reason } => write!(f, "{name}: {reason}"),
             Omission::Secret { key } => write!(f, "{key}: it may be a secret"),
         }
     }
@@ -138,8 +138,8 @@ fn visible<'a, T>(
     name: &str,
     omissions: &mut Vec<Omission>,
 ) -> Option<&'a T> {
-    let hidden = |right| Omission::HiddenSection { name: name.to_owned(), right };
-    section.as_ref().inspect_err(|right| omissions.push(hidden(**right))).ok()
+    let hidden = |reason| Omission::HiddenSection { name: name.to_owned(), reason };
+    section.as_ref().inspect_err(|reason| omissions.push(hidden(**reason))).ok()
 }
 
 fn configs(values: &Values, omissions: &mut Vec<Omission>) -> Tree {

@@ -5,21 +5,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use klog_auth::Acl;
 use klog_base::is_secret;
 use klog_base::{ErrorCode, TopicName};
-use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
+use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource, Withheld};
 use klog_quota::QuotaEntity;
-use klog_survey::settings::{self, is_denied};
+use klog_survey::settings;
 
 /// Moves set these and remove them again. They name brokers, so they fit no other cluster.
 const TRANSIENT: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 /// A part of the state, or the reason why this user cannot see it.
-pub type Section<T> = Result<T, MissingRight>;
+pub type Section<T> = Result<T, Unreadable>;
 
-/// The permission that a user needs to see a part of the cluster.
+/// The reason why a part of the cluster is unknown.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("this user lacks the right {0}")]
-pub struct MissingRight(&'static str);
+pub enum Unreadable {
+    #[error("this user lacks the right {0}")]
+    Denied(&'static str),
+    #[error("{}", Withheld::Absent)]
+    Absent,
+}
 
 pub struct State {
     pub cluster_id: String,
@@ -83,7 +87,7 @@ impl State {
     /// Reads the configs of those topics that are `wanted`; the others seem to have none.
     ///
     /// # Errors
-    /// If the cluster does not answer, or refuses for another reason than a missing right.
+    /// If the cluster does not answer, or refuses for another reason than a missing right or API.
     pub async fn read(admin: &Admin, wanted: &dyn Fn(&str) -> bool) -> Result<State, ClientError> {
         let (cluster, described, acls, quotas) = tokio::join!(
             admin.describe_cluster(),
@@ -148,7 +152,9 @@ fn section<T>(
 ) -> Result<Section<T>, ClientError> {
     match result {
         Ok(found) => Ok(Ok(found)),
-        Err(error) if is_denied(&error) => Ok(Err(MissingRight(right))),
-        Err(error) => Err(error),
+        Err(error) => match error.withheld().ok_or(error)? {
+            Withheld::Denied => Ok(Err(Unreadable::Denied(right))),
+            Withheld::Absent => Ok(Err(Unreadable::Absent)),
+        },
     }
 }

@@ -72,6 +72,7 @@ pub use consumer::{Consumer, Watermarks};
 pub use deprecated::{Choice, Ends, Polled, Routed, Share};
 pub use error::{
     ClientError, ConnectionError, ConsumeError, Error, ErrorKind, GroupError, ProduceError,
+    Withheld,
 };
 pub use group::{GroupConsumer, GroupEvent};
 pub use group_offsets::{CommittedOffset, GroupOffsets};

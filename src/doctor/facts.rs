@@ -7,14 +7,14 @@ use klog_auth::Acl;
 use klog_base::{Millis, with_causes};
 use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
-    OffsetSpec, OpenTransaction, Reassignment,
+    OffsetSpec, OpenTransaction, Reassignment, Withheld,
 };
 use klog_survey::lag::{self, Group};
 use klog_survey::lookup::Partition;
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::offsets::{self, Edge, Readings};
 use klog_survey::probe::{Probe, probe};
-use klog_survey::settings::{self, Configs, is_denied};
+use klog_survey::settings::{self, Configs};
 use klog_survey::{Controllers, Survey, address};
 use tokio::time::Instant;
 
@@ -45,6 +45,8 @@ pub enum Obstacle {
         operation: &'static str,
         resource: &'static str,
     },
+    /// The cluster has no API for the subject.
+    Absent,
     Failure(String),
 }
 
@@ -53,7 +55,11 @@ const DESCRIBE_CLUSTER: Obstacle = Obstacle::Right { operation: "describe", reso
 impl Obstacle {
     /// `self` is the right that the failed request needs.
     fn or_failure(self, error: &ClientError) -> Obstacle {
-        if is_denied(error) { self } else { Obstacle::Failure(with_causes(error)) }
+        match error.withheld() {
+            Some(Withheld::Denied) => self,
+            Some(Withheld::Absent) => Obstacle::Absent,
+            None => Obstacle::Failure(with_causes(error)),
+        }
     }
 }
 
@@ -310,7 +316,13 @@ fn copied_bytes(moving: &[Reassignment], broker: i32, dirs: &[LogDir]) -> i64 {
 
 /// Notes the parts of the survey and the configs that the cluster did not show.
 fn note_hidden(survey: &Survey, configs: &Configs, gaps: &mut Gaps) {
-    let hides_disks = survey.answering().any(|(_, told)| told.dirs.is_none());
+    if survey.disks_withheld() == Some(Withheld::Absent) {
+        gaps.insert("disks", Obstacle::Absent);
+    }
+    if matches!(survey.controllers, Controllers::Absent) {
+        gaps.insert("controllers", Obstacle::Absent);
+    }
+    let hides_disks = survey.disks_withheld() == Some(Withheld::Denied);
     if hides_disks || matches!(survey.controllers, Controllers::Hidden) {
         gaps.insert("controllers, disks, moves and all groups", DESCRIBE_CLUSTER);
     }

@@ -95,6 +95,9 @@ impl Findings {
                         quoted(resource)
                     ),
                 ),
+                Obstacle::Absent => {
+                    (klog_client::Withheld::Absent.to_string(), "cluster".to_owned())
+                }
                 Obstacle::Failure(cause) => (cause.clone(), "doctor --timeout 30s".to_owned()),
             };
             let problem = format!("cannot check {subject}");

@@ -267,11 +267,7 @@ pub(crate) fn refused(what: String, code: ErrorCode, message: Option<&str>) -> C
 
 /// Whether an ACL is missing.
 pub(crate) fn is_denied(error: &ClientError) -> bool {
-    use ErrorCode::*;
-    matches!(
-        error.code(),
-        Some(TopicAuthorizationFailed | GroupAuthorizationFailed | ClusterAuthorizationFailed)
-    )
+    error.withheld() == Some(klog_client::Withheld::Denied)
 }
 
 #[cfg(test)]

@@ -135,7 +135,7 @@ impl MirrorJob {
 pub enum MirrorNote {
     #[error("no topic of the source matches {pattern} yet")]
     NoMatchYet { pattern: String },
-    #[error("no right to read the configs of topic {topic} on the {side}")]
+    #[error("no right to read the configs of topic {topic} on the {side}, or no API for them")]
     ConfigsDenied { topic: TopicName, side: Side },
     #[error("the source may have further topics, which this user may not describe")]
     HiddenTopics,

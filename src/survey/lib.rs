@@ -23,10 +23,9 @@ pub mod voters;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klog_base::ErrorCode;
 use klog_client::{
     Admin, Client, ClientError, ConnectionError, LogDir, QuorumDescription, Reassignment,
-    RegisteredBroker, TopicDescription,
+    RegisteredBroker, TopicDescription, Withheld,
 };
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -35,6 +34,8 @@ use tokio::time::Instant;
 pub const PATIENCE: Duration = Duration::from_secs(5);
 /// A running controller has fetched from a new leader by then.
 const ELECTION: Duration = Duration::from_secs(2);
+/// The key of an API that only brokers with ZooKeeper have.
+const LEADER_AND_ISR: i16 = 4;
 
 /// The cluster's description of itself.
 pub struct Survey {
@@ -56,11 +57,15 @@ pub enum Controllers {
     Missing,
     /// The user may not see them.
     Hidden,
+    /// The cluster has no API that shows them.
+    Absent,
 }
 
 /// A broker's description of itself. Fields are `None` if it refuses.
 pub struct Told {
     pub dirs: Option<Vec<LogDir>>,
+    /// The reason why `dirs` is missing.
+    pub withheld: Option<Withheld>,
     pub klog_version: Option<String>,
     /// The reason why tiered storage does not work.
     pub bucket_failure: Option<String>,
@@ -103,14 +108,14 @@ impl Survey {
         within: Duration,
         election: Option<Duration>,
     ) -> Result<Survey, ClientError> {
-        let (admin, patient) = (&Admin::new(client), &Admin::new(patient));
+        let (admin, patient_admin) = (&Admin::new(client), &Admin::new(patient));
         let brokers = admin.describe_brokers().await?;
         let of_controllers = async {
             let Some(election) = election else { return (Controllers::Hidden, Vec::new()) };
             let (controllers, moving) = tokio::join!(
                 controllers(patient, within, election),
                 // Without an active controller, nothing moves.
-                tokio::time::timeout(within, patient.list_reassignments()),
+                tokio::time::timeout(within, patient_admin.list_reassignments()),
             );
             (controllers, moving.ok().and_then(Result::ok).unwrap_or_default())
         };
@@ -125,13 +130,21 @@ impl Survey {
     pub fn quorum(&self) -> Option<&QuorumDescription> {
         match &self.controllers {
             Controllers::Quorum(quorum) => Some(quorum),
-            Controllers::Broker(_) | Controllers::Missing | Controllers::Hidden => None,
+            Controllers::Broker(_)
+            | Controllers::Missing
+            | Controllers::Hidden
+            | Controllers::Absent => None,
         }
     }
 
     /// The brokers that have answered.
     pub fn answering(&self) -> impl Iterator<Item = (i32, &Told)> {
         self.answers.iter().filter_map(|(id, told)| Some((*id, told.as_ref()?)))
+    }
+
+    /// The reason why the disks and sizes of a broker that has answered are unknown.
+    pub fn disks_withheld(&self) -> Option<Withheld> {
+        self.answering().find_map(|(_, told)| told.withheld)
     }
 
     /// Whether a broker was asked and did not answer.
@@ -150,19 +163,28 @@ impl Survey {
     }
 }
 
-async fn controllers(admin: &Admin, within: Duration, election: Duration) -> Controllers {
-    let described = tokio::time::timeout(within, settled_quorum(admin, election)).await;
+async fn controllers(client: &Client, within: Duration, election: Duration) -> Controllers {
+    let described =
+        tokio::time::timeout(within, settled_quorum(&Admin::new(client), election)).await;
     match described {
         Ok(Ok(quorum)) => Controllers::Quorum(quorum),
-        Ok(Err(ClientError::Connection(ConnectionError::Unsupported { .. }))) => {
-            let controller = admin.describe_cluster().await.ok().and_then(|it| it.controller);
-            controller.map_or(Controllers::Missing, Controllers::Broker)
-        }
-        Ok(Err(error)) if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) => {
-            Controllers::Hidden
-        }
-        Ok(Err(_)) | Err(_) => Controllers::Missing,
+        Ok(Err(error)) => match error.withheld() {
+            Some(Withheld::Absent) => controller_without_quorum(client).await,
+            Some(Withheld::Denied) => Controllers::Hidden,
+            None => Controllers::Missing,
+        },
+        Err(_) => Controllers::Missing,
     }
+}
+
+/// Only brokers with ZooKeeper report the real controller. Others report any broker, or none.
+async fn controller_without_quorum(client: &Client) -> Controllers {
+    let connection = client.any_connection().await;
+    if connection.is_ok_and(|it| !it.api_versions().contains_key(&LEADER_AND_ISR)) {
+        return Controllers::Absent;
+    }
+    let controller = Admin::new(client).describe_cluster().await.ok().and_then(|it| it.controller);
+    controller.map_or(Controllers::Missing, Controllers::Broker)
 }
 
 /// Shortly after an election the new leader has not heard of all voters yet.
@@ -197,10 +219,20 @@ async fn answers(
 }
 
 async fn ask(admin: &Admin, broker: i32) -> Option<Told> {
-    let dirs = match admin.describe_log_dirs_of(broker).await {
-        Ok(dirs) => Some(dirs),
-        Err(ClientError::Refused { .. }) => None,
-        Err(_) => return None,
+    let (dirs, withheld) = match admin.describe_log_dirs_of(broker).await {
+        Ok(dirs) => (Some(dirs), None),
+        Err(error @ ClientError::Refused { .. }) => {
+            (None, error.withheld().or(Some(Withheld::Absent)))
+        }
+        Err(error) => {
+            let withheld = error.withheld()?;
+            // The client has sent no request, so the broker has yet to show that it answers.
+            let sign = admin.sample_end_offsets(broker, &[]).await;
+            if let Err(ClientError::Connection(ConnectionError::TimedOut { .. })) = sign {
+                return None;
+            }
+            (None, Some(withheld))
+        }
     };
     let at = Instant::now();
     let klog_version = admin.klog_version(broker).await.ok().flatten();
@@ -208,7 +240,7 @@ async fn ask(admin: &Admin, broker: i32) -> Option<Told> {
         true => admin.bucket_failure(broker).await.ok().flatten(),
         false => None,
     };
-    Some(Told { dirs, klog_version, bucket_failure, at })
+    Some(Told { dirs, withheld, klog_version, bucket_failure, at })
 }
 
 /// `host:port`, with brackets around an IPv6 address.

@@ -110,7 +110,10 @@ pub fn nodes(survey: &Survey) -> Vec<NodeRow> {
         let told = survey.answers.get(&id).and_then(Option::as_ref);
         let duties = duties.get(&id).copied().unwrap_or_default();
         let mut row = registered(broker, told, duties, quorum);
-        if matches!(survey.controllers, Controllers::Missing | Controllers::Hidden) {
+        if matches!(
+            survey.controllers,
+            Controllers::Missing | Controllers::Hidden | Controllers::Absent
+        ) {
             row.role = None; // it may also be a controller
         }
         let is_same = |other: &RegisteredBroker| {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use klog_auth::{Acl, AclFilter};
 use klog_base::ErrorCode;
-use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource};
+use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, Withheld};
 
 use super::at_once;
 
@@ -35,26 +35,19 @@ pub fn value<'a>(configs: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
     configs.iter().find(|config| config.name == key)?.value.as_deref()
 }
 
-/// All ACLs; `None` if the cluster has no authorizer.
+/// All ACLs; `None` if the cluster has no authorizer, or no API for ACLs.
 ///
 /// # Errors
 /// If no broker answers, or the broker refuses.
 pub async fn acls(admin: &Admin) -> Result<Option<Vec<Acl>>, ClientError> {
     match admin.list_acls(&AclFilter::default()).await {
         Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(None),
+        Err(error) if error.withheld() == Some(Withheld::Absent) => Ok(None),
         listed => listed.map(Some),
     }
 }
 
 /// Whether the error is a missing right.
 pub fn is_denied(error: &ClientError) -> bool {
-    matches!(
-        error.code(),
-        Some(
-            ErrorCode::ClusterAuthorizationFailed
-                | ErrorCode::TopicAuthorizationFailed
-                | ErrorCode::GroupAuthorizationFailed
-                | ErrorCode::TransactionalIdAuthorizationFailed
-        )
-    )
+    error.withheld() == Some(Withheld::Denied)
 }

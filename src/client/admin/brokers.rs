@@ -31,11 +31,6 @@ impl Admin {
     /// # Errors
     /// If no broker answers, or the broker refuses.
     pub async fn describe_brokers(&self) -> Result<Vec<RegisteredBroker>, ClientError> {
-        if self.client.any_broker().await?.version::<DescribeClusterRequest>().is_err() {
-            let brokers = self.describe_cluster().await?.brokers;
-            let live = |info| RegisteredBroker { info, fenced: false };
-            return Ok(brokers.into_iter().map(live).collect());
-        }
         let timeout = self.client.config().request_timeout;
         let describe = |connection: Arc<RequestConnection>| async move {
             let version = connection.version::<DescribeClusterRequest>()?;
@@ -48,7 +43,14 @@ impl Admin {
             ClientError::check(response.error_code, message, || "DescribeCluster".into())?;
             Ok(response)
         };
-        let response = self.client.with_any_broker(describe).await?;
+        let response = match self.client.with_any_broker(describe).await {
+            Err(error) if error.withheld().is_some() => {
+                let brokers = self.describe_cluster().await?.brokers;
+                let live = |info| RegisteredBroker { info, fenced: false };
+                return Ok(brokers.into_iter().map(live).collect());
+            }
+            response => response?,
+        };
         let broker = |b: &DescribeClusterBroker| RegisteredBroker {
             info: BrokerInfo {
                 id: b.broker_id,

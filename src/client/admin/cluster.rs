@@ -77,9 +77,13 @@ impl Admin {
     /// # Errors
     /// If no broker answers, or the broker refuses.
     pub async fn describe_cluster(&self) -> Result<ClusterDescription, ClientError> {
-        if self.client.any_broker().await?.version::<DescribeClusterRequest>().is_err() {
-            return self.describe_old_cluster().await;
+        match self.describe_new_cluster().await {
+            Err(error) if error.withheld().is_some() => self.describe_old_cluster().await,
+            described => described,
         }
+    }
+
+    async fn describe_new_cluster(&self) -> Result<ClusterDescription, ClientError> {
         let request = DescribeClusterRequest::default();
         let response = self.client.call_any_broker(&request).await?;
         let message = response.error_message.as_deref();

@@ -6,11 +6,13 @@ mod produce;
 #[cfg(test)]
 mod tests;
 mod transaction;
+mod withheld;
 
 pub use consume::{ConsumeError, GroupError};
 pub use klog_net::ConnectionError;
 pub use operation::ClientError;
 pub use produce::ProduceError;
+pub use withheld::Withheld;
 
 pub use self::transaction::{AbortCause, ErrorClass, TransactionError};
 use super::config::PropertyError;

@@ -10,7 +10,7 @@ use crate::error::{MirrorError, Step, Transient, failed, is_denied};
 use crate::job::{MirrorNote, OnNote};
 use crate::topic::Topic;
 
-/// The configs of the described topics, without the topics whose configs the client may not read.
+/// The configs of the described topics, without the topics whose configs the cluster withholds.
 pub async fn configs_of(
     leaders: &Leaders,
 ) -> Result<BTreeMap<TopicName, Vec<ConfigEntry>>, MirrorError> {
@@ -22,9 +22,12 @@ pub async fn configs_of(
         return Ok(configs);
     }
     let described = leaders.admin.describe_configs(&resources, false).await;
+    if described.as_ref().is_err_and(|error| error.withheld().is_some()) {
+        return Ok(configs);
+    }
     for (resource, entries) in described.map_err(&failed)? {
         if let ConfigResource::Topic(name) = resource
-            && !entries.as_ref().is_err_and(is_denied)
+            && !entries.as_ref().is_err_and(|error| error.withheld().is_some())
         {
             let name = TopicName::new(&name).map_err(MirrorError::TopicName)?;
             configs.insert(name, entries.map_err(&failed)?);

@@ -171,6 +171,9 @@ impl SecuredNode {
         );
         User::paste(&findings);
 
+        eve.run("topics describe fine").has(0, &["fine", "cannot show sizes"]);
+        eve.run("cluster").has(0, &["online", "cannot show the controllers"]);
+        eve.run("groups list").has(0, &["no groups that this user may describe"]);
         let exported = eve.run("export");
         exported.has(0, &["left out the ACLs", "left out the quotas", "configs: unmanaged"]);
         eve.feed("apply --prune", &exported.stdout).has(0, &["nothing to change"]);

@@ -81,6 +81,9 @@ async fn look(common: &Common, node: i32) -> anyhow::Result<Vec<Outage>> {
         Controllers::Hidden => {
             anyhow::bail!("cannot check the quorum without the permission to describe the cluster")
         }
+        Controllers::Absent => {
+            anyhow::bail!("cannot check the quorum: {}", klog_client::Withheld::Absent)
+        }
         Controllers::Quorum(_) | Controllers::Broker(_) => {}
     }
     if nodes::nodes(&survey).iter().all(|row| row.node != node) {

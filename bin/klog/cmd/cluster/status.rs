@@ -2,13 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use klog_client::{Admin, Client, ConfigResource, QuorumDescription};
+use klog_client::{Admin, Client, ConfigResource, QuorumDescription, Withheld};
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::partitions::{self, PartitionRow};
 use klog_survey::{Controllers, Survey, findings, settings, voters};
 use serde::Serialize;
 
 use crate::admin_args::{self, Common};
+use crate::cluster::note_withheld;
 use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
@@ -137,6 +138,14 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     }
     rows.finish()?;
     print_partitions(&partitions, common.format)?;
+    if let Some(reason) = survey.disks_withheld() {
+        note_withheld("sizes and disks", reason);
+    }
+    match survey.controllers {
+        Controllers::Hidden => note_withheld("the controllers", Withheld::Denied),
+        Controllers::Absent => note_withheld("the controllers", Withheld::Absent),
+        Controllers::Quorum(_) | Controllers::Broker(_) | Controllers::Missing => {}
+    }
     note_cordons(&client, &survey).await;
     if voters % 2 == 0 {
         note(format!("{voters} voters survive no more losses than {}", voters - 1));
@@ -171,7 +180,7 @@ fn summary(
     let (controller, controller_epoch) = match &survey.controllers {
         Controllers::Quorum(quorum) => (Some(quorum.leader), Some(quorum.leader_epoch)),
         Controllers::Broker(id) => (Some(*id), None),
-        Controllers::Missing | Controllers::Hidden => (None, None),
+        Controllers::Missing | Controllers::Hidden | Controllers::Absent => (None, None),
     };
     let offline = lacking.iter().filter(|row| row.state == partitions::Lack::Offline).count();
     let row = ClusterRow {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use klog_client::{GroupDescription, GroupListing, GroupState, GroupType};
+use klog_client::{
+    Admin, ClientError, ErrorCode, GroupDescription, GroupListing, GroupState, GroupType, Withheld,
+};
 use klog_survey::lag::total_lags;
 use serde::Serialize;
 
@@ -86,7 +88,13 @@ impl Row for GroupWithLag {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let mut listed = admin.list_groups(&args.state, &[]).await.map_err(explain)?;
+    let mut listed = match admin.list_groups(&args.state, &[]).await {
+        Err(error) if error.withheld() == Some(Withheld::Absent) => {
+            in_states(&admin, &args.state).await
+        }
+        listed => listed,
+    }
+    .map_err(explain)?;
     listed.retain(|group| {
         // Brokers that name no type have only classic groups.
         let kind = group.kind.as_ref().unwrap_or(&GroupType::Classic).as_str();
@@ -96,10 +104,14 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let known = Vec::from_iter(kinds.filter(|(_, kind)| kind.is_none_or(is_described)));
     let names = Vec::from_iter(known.iter().map(|(name, _)| (*name).to_owned()));
     let described: BTreeMap<String, _> = admin.describe_groups(&names).await.into_iter().collect();
+    if let Some(reason) = described.values().find_map(|it| it.as_ref().err()?.withheld()) {
+        crate::cluster::note_withheld("the members of all groups", reason);
+    }
     let lags = match args.lag {
         true => Some(total_lags(&admin, &known).await.map_err(explain)?),
         false => None,
     };
+    let may_be_hidden = listed.is_empty() && crate::cluster::is_restricted(&admin).await;
     let groups = listed.into_iter().map(|group| {
         // A group of another type, or a deleted one, has no description.
         let described = described.get(&group.group).and_then(|described| described.as_ref().ok());
@@ -107,6 +119,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     });
     let answer = || match args.state.is_empty() {
         _ if !args.types.is_empty() => "no such group: `klog groups list` shows all".to_owned(),
+        _ if may_be_hidden => "no groups that this user may describe".to_owned(),
         true => "no groups yet: `klog consume TOPIC -g GROUP` creates one".to_owned(),
         false => "no group is in this state: `klog groups list` shows all".to_owned(),
     };
@@ -123,6 +136,22 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         rows.push(group)?;
     }
     rows.finish_or(answer)
+}
+
+/// Brokers before 2.6 tell a group's state only in its description.
+async fn in_states(admin: &Admin, states: &[GroupState]) -> Result<Vec<GroupListing>, ClientError> {
+    let (listed, mut found) = (admin.list_groups(&[], &[]).await?, Vec::new());
+    let names = Vec::from_iter(listed.iter().map(|it| it.group.clone()));
+    for (group, (_, described)) in listed.into_iter().zip(admin.describe_groups(&names).await) {
+        let state = match described {
+            Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => GroupState::Dead,
+            described => described?.state,
+        };
+        if states.contains(&state) {
+            found.push(GroupListing { state: Some(state), ..group });
+        }
+    }
+    Ok(found)
 }
 
 fn is_described(kind: &GroupType) -> bool {

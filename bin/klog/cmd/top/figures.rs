@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use klog_base::printable;
-use klog_client::{Admin, Client, TopicDescription};
+use klog_client::{Admin, Client, TopicDescription, Withheld};
 use klog_survey::lag::{self, Group, Total};
 use klog_survey::offsets::{self, Edge, Reading, Readings};
 use klog_survey::partitions::Lack;
@@ -152,7 +152,7 @@ impl Figures {
 }
 
 fn remark(sample: &Sample) -> Option<String> {
-    let hides_dirs = sample.survey.answering().any(|(_, told)| told.dirs.is_none());
+    let hides_dirs = sample.survey.disks_withheld() == Some(Withheld::Denied);
     if hides_dirs || matches!(sample.survey.controllers, Controllers::Hidden) {
         return Some(
             "bytes, disks and other users' groups need the right describe on cluster".into(),
@@ -160,6 +160,9 @@ fn remark(sample: &Sample) -> Option<String> {
     }
     if let Some(node) = sample.unlisted.first() {
         return Some(format!("node {node} did not list its groups"));
+    }
+    if let Some(reason) = sample.survey.disks_withheld() {
+        return Some(format!("cannot show bytes and disks: {reason}"));
     }
     sample.groups.iter().find_map(|group| {
         let (id, error) = (&group.listing.group, group.progress.as_ref().err()?);

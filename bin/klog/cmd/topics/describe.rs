@@ -175,6 +175,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         true => Vec::new(),
         false => own_configs(&admin, &Vec::from_iter(topics.iter().map(|it| it.name.clone())))
             .await
+            .inspect_err(|error| note(format!("cannot show configs: {error}")))
             .unwrap_or_default(),
     };
     let mut contents = Contents::find(&admin, &topics, &configs).await?;
@@ -325,9 +326,14 @@ impl Contents {
 /// The size of the largest replica of each partition.
 async fn sizes(admin: &Admin) -> anyhow::Result<BTreeMap<Partition, i64>> {
     let mut sizes = BTreeMap::new();
-    for found in
-        admin.describe_log_dirs().await.map_err(explain)?.iter().flat_map(|dir| &dir.partitions)
-    {
+    let dirs = match admin.describe_log_dirs().await {
+        Err(error) if let Some(reason) = error.withheld() => {
+            cluster::note_withheld("sizes", reason);
+            Vec::new()
+        }
+        dirs => dirs.map_err(explain)?,
+    };
+    for found in dirs.iter().flat_map(|dir| &dir.partitions) {
         // A folder with an invalid name belongs to no topic.
         if let Ok(topic) = TopicName::new(&found.topic) {
             let size: &mut i64 = sizes.entry((topic, found.partition)).or_default();

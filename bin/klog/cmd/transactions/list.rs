@@ -86,11 +86,14 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     };
     let mut rows = Rows::new(args.common.format);
     let filtered = filter != TransactionFilter::default();
-    for listed in admin.list_transactions(&filter).await.map_err(explain)? {
+    let all = admin.list_transactions(&filter).await.map_err(explain)?;
+    let may_be_hidden = all.is_empty() && crate::cluster::is_restricted(&admin).await;
+    for listed in all {
         rows.push(ListedId::from(listed))?;
     }
     rows.finish_or(|| match filtered {
         true => "no transactional id matches: `klog transactions list` shows all".to_owned(),
+        false if may_be_hidden => "no transactional ids that this user may describe".to_owned(),
         false => {
             "no transactions yet: `klog produce TOPIC --transactional-id ID` writes one".to_owned()
         }

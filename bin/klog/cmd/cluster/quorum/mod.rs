@@ -71,7 +71,7 @@ async fn describe(admin: &Admin) -> anyhow::Result<QuorumDescription> {
     admin.describe_quorum().await.map_err(|error| match error {
         ClientError::Connection(ConnectionError::Unsupported { .. }) => advise(
             error,
-            "a cluster with ZooKeeper has no quorum: `klog cluster` shows its controller",
+            "a cluster with ZooKeeper has no quorum, and a managed one does not offer this API: see `klog cluster`",
         ),
         error => explain(error),
     })
