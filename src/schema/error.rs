@@ -24,6 +24,8 @@ pub enum InvalidSchema {
     TooDeep,
     #[error("a name in the schema is longer than {MAX_NAME_BYTES} bytes")]
     LongName,
+    #[error("the schema has too many {what}")]
+    TooMany { what: &'static str },
     /// An Avro type, a Protobuf `import` or a `$ref` without an [`Import`](super::Import).
     #[error("the schema refers to {name:?}, which neither it nor its references define")]
     MissingImport { name: String },

@@ -139,6 +139,11 @@ pub(super) fn is_deeper(bytes: &[u8], levels: usize) -> bool {
         })
 }
 
+/// How often the `signs` occur outside of strings.
+pub fn count_signs(bytes: &[u8], signs: &[u8]) -> usize {
+    marked(bytes).filter(|(byte, is_quoted)| !is_quoted && signs.contains(byte)).count()
+}
+
 /// Each byte, and whether it belongs to a string.
 fn marked(bytes: &[u8]) -> impl Iterator<Item = (u8, bool)> {
     let (mut is_open, mut is_escaped) = (false, false);

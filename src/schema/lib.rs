@@ -5,6 +5,7 @@
 //! sees only the [`Import`]s that the caller passes: no reference opens a file or an address.
 
 mod avro;
+mod budget;
 mod error;
 pub mod framing;
 pub mod json;
@@ -17,6 +18,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::budget::StepBudget;
 pub use self::error::{Incompatibility, InvalidSchema, Mismatch};
 pub use self::protobuf::imported_paths;
 
@@ -121,6 +123,14 @@ impl Schema {
         }
     }
 
+    /// The normalized text of a Protobuf schema, without declared entries of maps.
+    pub fn with_implied_maps(&self) -> Option<String> {
+        match &self.0 {
+            Parsed::Protobuf(schema) => schema.with_implied_maps(),
+            Parsed::Avro(_) | Parsed::Json(_) => None,
+        }
+    }
+
     /// A Protobuf schema as a `FileDescriptorProto` in base64; `None` for the other formats.
     pub fn serialized(&self) -> Option<String> {
         match &self.0 {
@@ -131,19 +141,27 @@ impl Schema {
 
     /// The reasons why this schema cannot read every record of `writer`; empty if it can.
     pub fn incompatibilities(&self, writer: &Schema) -> Vec<Incompatibility> {
-        let mut found = match (&self.0, &writer.0) {
-            (Parsed::Avro(reader), Parsed::Avro(writer)) => reader.incompatibilities(writer),
+        self.incompatibilities_within(writer, &StepBudget::default())
+    }
+
+    /// As [`Schema::incompatibilities`]. If the budget runs out, that is the only reason.
+    pub fn incompatibilities_within(
+        &self,
+        writer: &Schema,
+        budget: &StepBudget,
+    ) -> Vec<Incompatibility> {
+        let steps = budget::Steps::new(budget);
+        match (&self.0, &writer.0) {
+            (Parsed::Avro(reader), Parsed::Avro(writer)) => reader.incompatibilities(writer, steps),
             (Parsed::Protobuf(reader), Parsed::Protobuf(writer)) => {
-                reader.incompatibilities(writer)
+                reader.incompatibilities(writer, steps)
             }
-            (Parsed::Json(reader), Parsed::Json(writer)) => reader.incompatibilities(writer),
+            (Parsed::Json(reader), Parsed::Json(writer)) => reader.incompatibilities(writer, steps),
             _ => {
                 let text = format!("{} cannot read {}", self.format(), writer.format());
                 vec![Incompatibility::new("SCHEMA_TYPE_CHANGED", "", text)]
             }
-        };
-        found.truncate(limits::MAX_REASONS);
-        found
+        }
     }
 
     /// The indexes that select a Protobuf message: the named one, or else the first. Empty for the
@@ -172,10 +190,7 @@ impl Schema {
     /// The fields of the Avro record or of the outermost Protobuf messages, or the `properties`.
     pub fn field_names(&self) -> Vec<String> {
         if let Parsed::Protobuf(schema) = &self.0 {
-            let messages = (0..).map_while(|at| schema.message(&[at]).ok());
-            return messages
-                .flat_map(|it| Vec::from_iter(it.fields().map(|field| field.name().to_owned())))
-                .collect();
+            return schema.field_names();
         }
         let root: serde_json::Value =
             serde_json::from_str(&self.canonical(false)).unwrap_or_default();

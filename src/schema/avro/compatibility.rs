@@ -6,19 +6,21 @@ use std::mem::discriminant;
 
 use super::types::{Name, Record, Type, TypeIndex, Types};
 use crate::Incompatibility;
+use crate::budget::Steps;
 use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
-pub fn check(reader: &Types, writer: &Types) -> Vec<Incompatibility> {
+pub fn check(reader: &Types, writer: &Types, steps: Steps<'_>) -> Vec<Incompatibility> {
     let mut check = Check {
         reader,
         writer,
         verdicts: HashMap::new(),
         path: Vec::new(),
         found: Vec::new(),
-        steps: 0,
+        steps,
+        unions: HashMap::new(),
     };
     let reads = check.reads(reader.root, writer.root, 0);
-    if check.steps > MAX_COMPARISONS {
+    if check.steps.are_spent() {
         return vec![Incompatibility::too_complex()];
     }
     assert_eq!(reads, check.found.is_empty());
@@ -33,7 +35,9 @@ struct Check<'a> {
     /// The reader's fields that lead here.
     path: Vec<&'a str>,
     found: Vec<Incompatibility>,
-    steps: usize,
+    steps: Steps<'a>,
+    /// The branches of the reader's unions by their labels.
+    unions: HashMap<TypeIndex, HashMap<&'a str, TypeIndex>>,
 }
 
 fn is_same_name(reader: &Name, writer: &Name) -> bool {
@@ -50,11 +54,8 @@ impl<'a> Check<'a> {
 
     fn reads(&mut self, reader_at: TypeIndex, writer_at: TypeIndex, depth: usize) -> bool {
         let (reader, writer) = (&self.reader[reader_at], &self.writer[writer_at]);
-        self.steps += 1 + reader.name().map_or(0, |name| name.aliases.len());
-        if depth > 3 * MAX_DEPTH {
-            self.steps += MAX_COMPARISONS;
-        }
-        if self.steps > MAX_COMPARISONS {
+        let steps = 1 + reader.name().map_or(0, |name| name.aliases.len());
+        if !self.steps.take(if depth > 3 * MAX_DEPTH { MAX_COMPARISONS } else { steps }) {
             return false;
         }
         let (new, old) = (reader.label(), writer.label());
@@ -63,17 +64,21 @@ impl<'a> Check<'a> {
             (Some(reader), Some(writer)) if !is_same_name(reader, writer)
         );
         match (reader, writer) {
-            (_, Type::Union(branches)) => branches
-                .iter()
-                .fold(true, |all, branch| self.reads(reader_at, branch.of, depth + 1) & all),
+            (_, Type::Union(branches)) => branches.iter().fold(true, |all, branch| {
+                let is_settled = !all && self.found.len() >= MAX_REASONS;
+                !is_settled && self.reads(reader_at, branch.of, depth + 1) && all
+            }),
             (Type::Union(branches), _) => {
-                let (before, mut closest) = (self.found.len(), Vec::new());
-                for branch in branches {
-                    if self.reads(branch.of, writer_at, depth + 1) {
+                let (before, mut closest, types) = (self.found.len(), Vec::new(), self.reader);
+                let all = || branches.iter().map(|branch| branch.of);
+                let labels = || all().map(|at| (types[at].label(), at)).collect();
+                let same = self.unions.entry(reader_at).or_insert_with(labels).get(old).copied();
+                for branch in same.into_iter().chain(all().filter(|at| Some(*at) != same)) {
+                    if self.reads(branch, writer_at, depth + 1) {
                         return true;
                     }
                     let reasons = self.found.split_off(before);
-                    if self.reader[branch.of].label() == old {
+                    if Some(branch) == same {
                         closest = reasons;
                     }
                 }
@@ -98,7 +103,8 @@ impl<'a> Check<'a> {
                 verdict
             }
             (Type::Enum { symbols, has_default, .. }, Type::Enum { symbols: written, .. }) => {
-                self.steps += symbols.len() + written.len();
+                self.steps.take(symbols.len() + written.len());
+                self.steps.take_bytes(symbols.iter().chain(written).map(String::len).sum());
                 let known: HashSet<&String> = symbols.iter().collect();
                 let missing = written.iter().filter(|symbol| !known.contains(symbol));
                 let missing = missing.map(String::as_str).collect::<Vec<_>>().join(", ");
@@ -127,8 +133,9 @@ impl<'a> Check<'a> {
         let mut reads_all = true;
         for field in &reader.fields {
             self.path.push(&field.name);
-            self.steps += 1 + field.aliases.len();
+            self.steps.take(1 + field.aliases.len());
             let names = std::iter::once(&field.name).chain(&field.aliases);
+            self.steps.take_bytes(names.clone().map(String::len).sum());
             let written: Vec<_> = names.filter_map(|name| writer.positions.get(name)).collect();
             reads_all &= match written[..] {
                 [only] => self.reads(field.of, writer.fields[*only].of, depth + 1),

@@ -10,16 +10,10 @@ use super::types::{Branch, Record, Type, TypeIndex, Types, kind};
 use crate::Mismatch;
 use crate::framing::{Guid, take_zigzag};
 use crate::json::{close, put, put_string};
-use crate::limits::{MAX_DECODED_BYTES, MAX_DEPTH};
-
-/// The JSON that any record may have, and the JSON for each of its bytes. Nulls and empty records
-/// take no bytes, so a few bytes could otherwise keep the decoder busy for seconds.
-const FREE_JSON_BYTES: usize = 1 << 20;
-const JSON_PER_BYTE: usize = 1000;
+use crate::limits::{MAX_DEPTH, decoded_bytes};
 
 pub fn record(types: &Types, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
-    let allowed = bytes.len().saturating_mul(JSON_PER_BYTE).saturating_add(FREE_JSON_BYTES);
-    let limit = out.len() + allowed.min(MAX_DECODED_BYTES);
+    let limit = out.len() + decoded_bytes(bytes.len());
     let mut decoder = Decoder { types, rest: bytes, out, limit };
     decoder.value(types.root, 0)?;
     match decoder.rest.len() {

@@ -8,10 +8,10 @@ use num_bigint::Sign;
 
 use super::logical::{BinaryForm, Decimal, MAX_DIGITS, TimeForm};
 use super::types::{Branch, Field, Record, Type, TypeIndex, Types, kind};
-use crate::Mismatch;
 use crate::framing::{Guid, put_zigzag};
 use crate::json::Json;
-use crate::limits::MAX_DEPTH;
+use crate::limits::{BYTES_PER_STEP, MAX_DEPTH};
+use crate::{Format, InvalidSchema, Mismatch};
 
 /// The values that the encoder may visit for any input, and for each of its bytes. Trying the
 /// branches of nested unions, and defaults within defaults, could otherwise take exponential time.
@@ -28,12 +28,26 @@ pub fn record(
     out: &mut Vec<u8>,
 ) -> Result<(), Mismatch> {
     let steps = FREE_STEPS + bytes * STEPS_PER_BYTE;
-    Encoder { types, out, steps, in_default: false }.value(types.root, json, 0)
+    Encoder { types, out, steps, in_default: false, is_check: false }.value(types.root, json, 0)
 }
 
-pub fn check_default(types: &Types, field: &Field) -> Result<(), Mismatch> {
-    let steps = field.default.as_ref().map_or(0, String::len) * STEPS_PER_BYTE;
-    Encoder { types, out: &mut Vec::new(), steps, in_default: false }.absent(field, 0)
+/// `bytes` is the length of the schema.
+pub fn check_defaults(types: &Types, bytes: usize) -> Result<(), InvalidSchema> {
+    let (steps, out) = (10 * FREE_STEPS + bytes, &mut Vec::new());
+    let mut encoder = Encoder { types, out, steps, in_default: false, is_check: true };
+    for one in types.iter() {
+        let Type::Record(record) = one else { continue };
+        for field in record.fields.iter().filter(|field| field.default.is_some()) {
+            encoder.out.clear();
+            let Err(mismatch) = encoder.absent(field, 0) else { continue };
+            let fault = format!("{}.{}: {}", record.name.full, field.name, mismatch.fault);
+            return Err(match encoder.steps {
+                0 => InvalidSchema::TooMany { what: "defaults of large types" },
+                _ => InvalidSchema::syntax(Format::Avro, fault),
+            });
+        }
+    }
+    Ok(())
 }
 
 struct Encoder<'a> {
@@ -42,6 +56,8 @@ struct Encoder<'a> {
     steps: usize,
     /// Defaults ignore logical types, and have a character for each byte.
     in_default: bool,
+    /// In a check of all defaults, the sizes of types and texts count as steps too.
+    is_check: bool,
 }
 
 fn expected(what: &str, found: &Json<'_>) -> Mismatch {
@@ -54,7 +70,21 @@ fn put_sized(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 impl Encoder<'_> {
+    fn charge(&mut self, bytes: usize) {
+        if self.is_check {
+            self.steps = self.steps.saturating_sub(bytes / BYTES_PER_STEP);
+        }
+    }
+
     fn value(&mut self, index: TypeIndex, json: &Json<'_>, depth: usize) -> Result<(), Mismatch> {
+        self.charge(match (&self.types[index], json) {
+            (Type::Record(record), _) => record.fields.len(),
+            (Type::Union(branches), _) => branches.len() * BYTES_PER_STEP,
+            (Type::Enum { symbols, .. }, Json::String(text)) => symbols.len() + text.len(),
+            (_, Json::String(text)) => text.len(),
+            (_, Json::Number(digits)) => digits.len(),
+            _ => 0,
+        });
         let too_complex = || Mismatch::new("too many unions to try; write them as {\"TYPE\": …}");
         self.steps = self.steps.checked_sub(1).ok_or_else(too_complex)?;
         if depth > MAX_DEPTH {
@@ -102,7 +132,10 @@ impl Encoder<'_> {
             (Type::Enum { symbols, .. }, _) => {
                 let is_it = |symbol: &String| matches!(json, Json::String(text) if text == symbol);
                 let unknown = || {
-                    let (found, symbols) = (json.describe(), symbols.join(", "));
+                    // The message has no room for more.
+                    let letters = symbols.iter().flat_map(|it| ", ".chars().chain(it.chars()));
+                    let (found, symbols) =
+                        (json.describe(), String::from_iter(letters.skip(2).take(400)));
                     Mismatch::new(format!("{found} is not one of {symbols}"))
                 };
                 put_zigzag(self.out, symbols.iter().position(is_it).ok_or_else(unknown)? as i64);
@@ -152,7 +185,9 @@ impl Encoder<'_> {
     /// Writes the default of a field that the JSON lacks.
     fn absent(&mut self, field: &Field, depth: usize) -> Result<(), Mismatch> {
         let missing = || Mismatch::new("the field is missing and has no default");
-        let default = Json::parse(field.default.as_ref().ok_or_else(missing)?.as_bytes())?;
+        let default = field.default.as_ref().ok_or_else(missing)?;
+        self.charge(default.len());
+        let default = Json::parse(default.as_bytes())?;
         let was_in_default = std::mem::replace(&mut self.in_default, true);
         let written = self.value(field.of, &default, depth);
         self.in_default = was_in_default;
@@ -294,10 +329,17 @@ impl Encoder<'_> {
     }
 }
 
-/// Whether a reader would see more than the value: defaults, or the stray digits of a float.
+/// Whether a reader would see more than the value: defaults, the stray digits of a float, or the
+/// bytes that a text happens to be in base64.
 fn is_second_choice(branch: &Type, json: &Json<'_>) -> bool {
     match (branch, json) {
         (Type::Record(record), Json::Object(members)) => record.fields.len() != members.len(),
+        (Type::Double | Type::Float, Json::Number(digits))
+            if digits.parse::<i64>().is_ok_and(|it| it as f64 as i128 != i128::from(it)) =>
+        {
+            true
+        }
+        (Type::Bytes(BinaryForm::Base64) | Type::Fixed { form: BinaryForm::Base64, .. }, _) => true,
         (Type::Float, Json::Number(digits)) => {
             digits.parse::<f32>().map(f64::from) != digits.parse()
         }

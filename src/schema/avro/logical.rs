@@ -92,7 +92,10 @@ impl TimeForm {
             }
             TimeForm::Instant(_) => {
                 // jiff's timestamps end a day before 9999-12-31, which people use for "never".
-                let in_utc = text.strip_suffix('Z').and_then(|local| local.parse().ok());
+                let in_utc = text
+                    .strip_suffix('Z')
+                    .filter(|it| it.parse::<Timestamp>().is_err())
+                    .and_then(|local| local.parse().ok());
                 let at = || Some(Offset::UTC.to_datetime(text.parse::<Timestamp>().ok()?));
                 (in_utc.or_else(at), "a time with its zone, like 2026-01-31T18:30:00Z")
             }

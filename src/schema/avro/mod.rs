@@ -12,7 +12,8 @@ mod parse;
 mod tests;
 mod types;
 
-use self::types::{Type, Types};
+use self::types::Types;
+use super::budget::Steps;
 use super::json::{Json, schema_value, without_comments};
 use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
 
@@ -50,20 +51,11 @@ impl AvroSchema {
 
     pub fn check_defaults(&self) -> Result<(), InvalidSchema> {
         self.misspelt.clone().map_or(Ok(()), Err)?;
-        for one in self.types.iter() {
-            let Type::Record(record) = one else { continue };
-            for field in record.fields.iter().filter(|field| field.default.is_some()) {
-                encode::check_default(&self.types, field).map_err(|mismatch| {
-                    let fault = format!("{}.{}: {}", record.name.full, field.name, mismatch.fault);
-                    InvalidSchema::syntax(Format::Avro, fault)
-                })?;
-            }
-        }
-        Ok(())
+        encode::check_defaults(&self.types, self.canonical.len())
     }
 
-    pub fn incompatibilities(&self, writer: &AvroSchema) -> Vec<Incompatibility> {
-        compatibility::check(&self.types, &writer.types)
+    pub fn incompatibilities(&self, writer: &AvroSchema, steps: Steps<'_>) -> Vec<Incompatibility> {
+        compatibility::check(&self.types, &writer.types, steps)
     }
 
     pub fn decode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {

@@ -10,14 +10,16 @@ use serde_json::Value;
 use super::documents::Node;
 use super::keywords::{ALL_TYPES, has_assertions, types_of};
 use crate::Incompatibility;
+use crate::budget::Steps;
 use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
 pub static ANYTHING: Value = Value::Bool(true);
 
-pub fn check(reader: Node<'_>, writer: Node<'_>) -> Vec<Incompatibility> {
-    let mut check = Check::default();
+pub fn check(reader: Node<'_>, writer: Node<'_>, steps: Steps<'_>) -> Vec<Incompatibility> {
+    let (verdicts, patterns, types, path, found, searches) = Default::default();
+    let mut check = Check { verdicts, patterns, types, searches, path, found, depth: 0, steps };
     let accepts = check.accepts(reader, writer);
-    if check.steps > MAX_COMPARISONS {
+    if check.steps.are_spent() {
         return vec![Incompatibility::too_complex()];
     }
     assert_eq!(accepts, check.found.is_empty());
@@ -32,21 +34,36 @@ struct Part<'a> {
     is_choice: bool,
 }
 
-#[derive(Default)]
-pub struct Check {
+pub struct Check<'s> {
     /// By the reader's part, the writer's part and its types. A pair that is still being compared
     /// counts as compatible.
     verdicts: HashMap<(usize, usize, u8), bool>,
-    pub patterns: HashMap<String, Option<Regex>>,
+    /// By the address of their schemas, like the next two.
+    pub patterns: HashMap<usize, Option<Regex>>,
+    types: HashMap<usize, u8>,
+    /// The branch of a choice that has fitted last. Versions mostly keep the order of their branches.
+    searches: HashMap<usize, usize>,
     path: Vec<String>,
     found: Vec<Incompatibility>,
     depth: usize,
-    pub steps: usize,
+    pub steps: Steps<'s>,
 }
 
-impl Check {
+/// All positions, by their distance from `start`.
+fn around(start: usize, count: usize) -> impl Iterator<Item = usize> {
+    (0..count)
+        .map(move |nth| (start + if nth % 2 == 0 { count - nth / 2 } else { nth / 2 + 1 }) % count)
+}
+
+impl Check<'_> {
+    /// Remembers the result, because it depends on all values of an `enum`.
+    pub fn types_of(&mut self, schema: Node<'_>) -> u8 {
+        *self.types.entry(schema.address()).or_insert_with(|| types_of(schema.value))
+    }
+
     pub fn refuse(&mut self, kind: &'static str, description: impl Into<String>) -> bool {
-        if self.found.len() < MAX_REASONS {
+        let bytes = self.path.iter().map(String::len).sum();
+        if self.found.len() < MAX_REASONS && self.steps.take_bytes(bytes) {
             self.found.push(Incompatibility::new(kind, &self.path.join("."), description.into()));
         }
         false
@@ -54,6 +71,7 @@ impl Check {
 
     /// Runs a comparison whose reasons belong to a property or keyword.
     pub fn within(&mut self, name: &str, compare: impl FnOnce(&mut Check) -> bool) -> bool {
+        self.steps.take_bytes(name.len());
         self.path.push(name.to_owned());
         let verdict = compare(self);
         self.path.pop();
@@ -77,7 +95,9 @@ impl Check {
     fn parts<'a>(&mut self, schema: Node<'a>) -> Vec<Part<'a>> {
         let (mut open, mut seen, mut parts) = (vec![schema], HashSet::new(), Vec::new());
         while let Some(node) = open.pop() {
-            self.steps += 1;
+            if !self.steps.take(1) || !self.steps.take_bytes(node.lookup_cost()) {
+                break;
+            }
             if !seen.insert(node.address()) {
                 continue;
             }
@@ -98,18 +118,28 @@ impl Check {
     /// one of `types`.
     fn accepts_all(&mut self, readers: &[Part<'_>], writers: &[Part<'_>], types: u8) -> bool {
         let own = writers.iter().filter(|part| !part.is_choice);
-        let types = own.fold(types, |types, part| types & types_of(part.node.value));
-        readers.iter().fold(true, |all, reader| {
-            let follows = writers.len() > 1
-                && writers.iter().any(|it| self.quietly(|this| this.part(*reader, *it, types)));
-            let closest = writers.iter().find(|it| it.is_choice == reader.is_choice);
-            all & (follows || self.part(*reader, *closest.unwrap_or(&writers[0]), types))
-        })
+        let types = own.fold(types, |types, part| types & self.types_of(part.node));
+        let closest = [false, true].map(|is_choice| {
+            *writers.iter().find(|it| it.is_choice == is_choice).unwrap_or(&writers[0])
+        });
+        let (mut accepts, mut start) = (true, 0);
+        for reader in readers {
+            if self.steps.are_spent() {
+                return false;
+            }
+            let mut others = around(start, writers.len()).filter(|_| writers.len() > 1);
+            match others.find(|at| self.quietly(|this| this.part(*reader, writers[*at], types))) {
+                Some(at) => start = at,
+                None => {
+                    accepts &= self.part(*reader, closest[usize::from(reader.is_choice)], types)
+                }
+            }
+        }
+        accepts
     }
 
     fn part(&mut self, reader: Part<'_>, writer: Part<'_>, types: u8) -> bool {
-        self.steps += if self.depth > MAX_DEPTH { MAX_COMPARISONS } else { 1 };
-        if self.steps > MAX_COMPARISONS {
+        if !self.steps.take(if self.depth > MAX_DEPTH { MAX_COMPARISONS } else { 1 }) {
             return false;
         }
         if types == 0 || reader.node.value == &ANYTHING {
@@ -129,7 +159,8 @@ impl Check {
         let verdict = match (reader.is_choice, writer.is_choice) {
             (_, true) => members(writer.node).fold(true, |all, branch| {
                 let writers = self.parts(branch);
-                self.accepts_all(&[reader], &writers, types) & all
+                let is_settled = !all && self.found.len() >= MAX_REASONS;
+                !is_settled && self.accepts_all(&[reader], &writers, types) && all
             }),
             (true, false) => self.choice(reader.node, writer, types),
             (false, false) => self.keywords(reader.node, writer.node, types),
@@ -142,11 +173,15 @@ impl Check {
     /// Each type of the writer needs a branch of the reader.
     fn choice(&mut self, branches: Node<'_>, writer: Part<'_>, types: u8) -> bool {
         let each_type = (0..u8::BITS).map(|bit| types & 1 << bit).filter(|one| *one != 0);
+        let all = branches.value.as_array().map_or(&[][..], Vec::as_slice);
         let is_covered = each_type.into_iter().all(|one| {
-            members(branches).any(|branch| {
-                let readers = self.parts(branch);
+            let start = self.searches.get(&branches.address()).copied().unwrap_or(0);
+            let found = around(start, all.len()).find(|at| {
+                let readers = self.parts(branches.at(&all[*at]));
                 self.quietly(|this| this.accepts_all(&readers, &[writer], one))
-            })
+            });
+            self.searches.extend(found.map(|at| (branches.address(), at)));
+            found.is_some()
         });
         is_covered || self.refuse("SUM_TYPE_NARROWED", "no alternative accepts the writer's values")
     }

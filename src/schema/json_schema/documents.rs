@@ -105,7 +105,7 @@ fn chain_length(node: Node, depth: usize, known: &mut HashMap<usize, usize>) -> 
     (depth + length <= MAX_DEPTH).then_some(length)
 }
 
-fn children(value: &Value) -> impl Iterator<Item = &Value> {
+pub fn children(value: &Value) -> impl Iterator<Item = &Value> {
     let members = value.as_object().into_iter().flat_map(|keys| keys.values());
     members.chain(value.as_array().into_iter().flatten())
 }
@@ -125,11 +125,18 @@ impl<'a> Node<'a> {
         std::ptr::from_ref(self.value).addr()
     }
 
+    /// The work of reading the keys and following `$ref`, as bytes.
+    pub fn lookup_cost(self) -> usize {
+        let reference = self.value.get("$ref").and_then(Value::as_str);
+        4 * self.value.as_object().map_or(0, |keys| keys.len())
+            + reference.map_or(0, |it| it.len() + self.all.imports.len())
+    }
+
     /// The schema that `$ref` names.
     pub fn target(self) -> Option<Node<'a>> {
         let reference = self.value.get("$ref")?.as_str()?;
         let (address, fragment) = reference.split_once('#').unwrap_or((reference, ""));
-        let imports = self.all.imports.iter();
+        let imports = self.all.imports.iter().take_while(|_| !address.is_empty());
         let imports =
             imports.filter(|(name, _)| is_named(address, name) || is_named(name, address));
         let document = match imports.max_by_key(|(name, _)| (name == address, name.len())) {

@@ -7,6 +7,8 @@ use serde_json::{Map, Value};
 
 use super::compatibility::{ANYTHING, Check};
 use super::documents::Node;
+use super::prepare::MAX_PATTERN_BYTES;
+use crate::limits::BYTES_PER_STEP;
 
 const NULL: u8 = 1;
 const BOOLEAN: u8 = 2;
@@ -131,23 +133,35 @@ fn or_anything<'a>(schema: Node<'a>, key: &str) -> Node<'a> {
     schema.get(key).or(rest).unwrap_or(schema.at(&ANYTHING))
 }
 
-impl Check {
+/// The bytes that comparing a value reads, with a step for each of its parts.
+fn size(value: &Value) -> usize {
+    BYTES_PER_STEP
+        + match value {
+            Value::String(text) => text.len(),
+            Value::Array(items) => items.iter().map(size).sum(),
+            Value::Object(members) => members.iter().map(|(key, it)| key.len() + size(it)).sum(),
+            _ => 0,
+        }
+}
+
+impl Check<'_> {
     /// `types` are those that the writer's value may have.
     pub fn keywords(&mut self, reader: Node<'_>, writer: Node<'_>, types: u8) -> bool {
         let (new, old) = (reader.value, writer.value);
         if let Some(allowed) = values_of(new) {
+            self.steps.take_bytes(allowed.iter().map(size).sum());
             let Some(written) = values_of(old) else {
                 return types == NULL && allowed.contains(&Value::Null)
                     || self.refuse("ENUM_ADDED", "only the reader limits the values");
             };
-            self.steps += allowed.len() + written.len();
+            self.steps.take_bytes(written.iter().map(size).sum());
             let allowed: HashSet<&Value> = allowed.iter().collect();
             let is_missing = |it: &&Value| type_of(it) & types != 0 && !allowed.contains(it);
             if let Some(missing) = written.iter().find(is_missing) {
                 return self.refuse("ENUM_ARRAY_NARROWED", format!("the reader lacks {missing}"));
             }
         }
-        let refused = types & !types_of(new);
+        let refused = types & !self.types_of(reader);
         if let Some((name, _)) = TYPES.iter().find(|(_, bits)| bits & refused != 0) {
             let kind = if refused == types { "TYPE_CHANGED" } else { "TYPE_NARROWED" };
             return self.refuse(kind, format!("the reader refuses the writer's type {name}"));
@@ -177,6 +191,7 @@ impl Check {
             }
         }
         for (key, _, kind) in VERBATIM.into_iter().filter(|it| it.1 & types != 0) {
+            self.steps.take_bytes(new.get(key).map_or(0, size));
             let asserts = |it: &&Value| key != "uniqueItems" || **it == true;
             let is_kept = |value: &Value| match value.as_object() {
                 Some(each) if kind == "DEPENDENCY_CHANGED" => {
@@ -203,7 +218,9 @@ impl Check {
             schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
         }
         let (new, old) = (names(reader.value), names(writer.value));
-        self.steps += new.len() + old.len();
+        self.steps.take_bytes(
+            [reader, writer].iter().filter_map(|it| it.value.get("required")).map(size).sum(),
+        );
         let has_default = |name: &str| reader.value["properties"][name].get("default").is_some();
         let mut accepts = true;
         for name in new.difference(&old).filter(|name| !has_default(name)) {
@@ -215,10 +232,12 @@ impl Check {
 
     /// The schema for a property that `properties` does not list.
     fn unlisted<'a>(&mut self, schema: Node<'a>, name: &str) -> Node<'a> {
-        let matching = members(schema, "patternProperties").find(|(pattern, _)| {
-            self.steps += 1;
+        let matching = members(schema, "patternProperties").find(|(pattern, of)| {
+            if pattern.len() > MAX_PATTERN_BYTES || !self.steps.take(1 + name.len() / 4) {
+                return false;
+            }
             let compile = || RegexBuilder::new(pattern).size_limit(1 << 20).build().ok();
-            let regex = self.patterns.entry((*pattern).clone()).or_insert_with(compile);
+            let regex = self.patterns.entry(schema.at(of).address()).or_insert_with(compile);
             regex.as_ref().is_some_and(|regex| regex.is_match(name))
         });
         matching.map_or(or_anything(schema, "additionalProperties"), |(_, it)| schema.at(it))

@@ -4,6 +4,7 @@ mod compatibility;
 mod documents;
 mod keywords;
 mod labels;
+mod pieces;
 mod prepare;
 #[cfg(test)]
 mod tests;
@@ -16,7 +17,8 @@ use boon::{Compiler, Draft, SchemaIndex, Schemas, UrlLoader, ValidationError};
 use serde_json::Value;
 
 use self::documents::{Documents, is_named};
-use self::prepare::Preparation;
+use self::prepare::{Preparation, path_bytes};
+use super::budget::Steps;
 use super::json::{self, Json, schema_value};
 use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
 
@@ -25,9 +27,14 @@ const FOLDER: &str = "schema:///";
 const OWN_NAME: &str = "default";
 /// boon compiles subschemas in quadratic time, so parsing consults it only up to this number.
 const MAX_COMPILED: usize = 4000;
+/// Up to these [`path_bytes`], parsing lets boon compile a schema or list its faults.
+const MAX_EXAMINED_BYTES: usize = 4 << 20;
+const MAX_PATH_BYTES: usize = 256 << 20;
+/// From these [`path_bytes`] on, compiling in pieces is faster.
+const LARGE_BYTES: usize = 32 << 10;
 /// Each of `patternProperties` is compiled when schemas are compared.
 const MAX_PROPERTY_PATTERNS: usize = 200;
-/// The levels of a record that any stack has room for.
+/// The levels of a record or schema that any stack has room for.
 const SHALLOW: usize = 6;
 
 pub struct JsonSchema {
@@ -45,7 +52,11 @@ impl JsonSchema {
             labels: Default::default(),
             imports: imports.iter().map(import).collect::<Result<_, InvalidSchema>>()?,
         };
-        on_large_stack(|| check(&documents).and_then(|()| documents.check_chains()))?;
+        let check = || check(&documents).and_then(|()| documents.check_chains());
+        match imports.is_empty() && !json::is_deeper(text.as_bytes(), SHALLOW) {
+            true => check()?,
+            false => on_large_stack(check)?,
+        }
         Ok(JsonSchema { text: text.to_owned(), documents, validator: OnceLock::new() })
     }
 
@@ -62,13 +73,14 @@ impl JsonSchema {
         self.documents.own.get("title")?.as_str()
     }
 
-    pub fn incompatibilities(&self, writer: &JsonSchema) -> Vec<Incompatibility> {
-        compatibility::check(self.documents.root(), writer.documents.root())
+    pub fn incompatibilities(&self, writer: &JsonSchema, steps: Steps<'_>) -> Vec<Incompatibility> {
+        compatibility::check(self.documents.root(), writer.documents.root(), steps)
     }
 
     pub fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
-        let validator =
-            self.validator.get_or_init(|| on_large_stack(|| compile(&self.documents, true)));
+        let validator = self
+            .validator
+            .get_or_init(|| on_large_stack(|| compile(&self.documents, true, &mut |_| ())));
         let (schemas, root) = validator.as_ref().map_err(|it| Mismatch::new(it.to_string()))?;
         json::append_compact(json, out)?;
         let value = serde_json::from_slice(json).map_err(|it| Mismatch::new(it.to_string()))?;
@@ -140,24 +152,47 @@ impl UrlLoader for Imports {
     }
 }
 
+/// The metaschema of a draft, and one that gives the same verdict without listing the faults.
+fn metaschemas(draft: Draft) -> &'static (Schemas, [SchemaIndex; 2]) {
+    static ALL: [OnceLock<(Schemas, [SchemaIndex; 2])>; 5] = [const { OnceLock::new() }; 5];
+    let (at, url) = match draft {
+        Draft::V4 => (0, "http://json-schema.org/draft-04/schema"),
+        Draft::V6 => (1, "http://json-schema.org/draft-06/schema"),
+        Draft::V7 => (2, "http://json-schema.org/draft-07/schema"),
+        Draft::V2019_09 => (3, "https://json-schema.org/draft/2019-09/schema"),
+        _ => (4, "https://json-schema.org/draft/2020-12/schema"),
+    };
+    ALL[at].get_or_init(|| {
+        let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
+        let brief = serde_json::json!({ "not": { "not": { "$ref": url } } });
+        compiler.add_resource(FOLDER, brief).expect("the address is valid");
+        let both = [url, FOLDER].map(|it| compiler.compile(it, &mut schemas).expect("boon has it"));
+        (schemas, both)
+    })
+}
+
+fn size_of(all: &Documents) -> usize {
+    all.imports.iter().map(|(_, it)| it).chain([&*all.own]).map(|it| path_bytes(it, 0)).sum()
+}
+
 /// Checks the form and the references. Only a producer needs the compiled schema.
 fn check(all: &Documents) -> Result<(), InvalidSchema> {
     let invalid = |fault: String| InvalidSchema::syntax(Format::Json, fault);
-    let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
-    compiler.use_loader(Box::new(Imports { documents: Vec::new(), missing: Rc::default() }));
+    let is_small = match size_of(all) {
+        MAX_PATH_BYTES.. => return Err(InvalidSchema::TooMany { what: "values below long paths" }),
+        size => size <= MAX_EXAMINED_BYTES,
+    };
     let mut preparation = Preparation::new(false);
     for document in all.imports.iter().map(|(_, it)| it).chain([&*all.own]) {
         let document = preparation.document(document);
-        let dialect =
-            match document.get("$schema").and_then(Value::as_str).and_then(Draft::from_url) {
-                Some(Draft::V4) => "http://json-schema.org/draft-04/schema",
-                Some(Draft::V6) => "http://json-schema.org/draft-06/schema",
-                Some(Draft::V7) | None => "http://json-schema.org/draft-07/schema",
-                Some(Draft::V2019_09) => "https://json-schema.org/draft/2019-09/schema",
-                Some(_) => "https://json-schema.org/draft/2020-12/schema",
-            };
-        let meta = compiler.compile(dialect, &mut schemas).map_err(|it| invalid(it.to_string()))?;
-        schemas.validate(&document, meta).map_err(|it| invalid(mismatch(&it).to_string()))?;
+        let (schemas, [detailed, brief]) = metaschemas(pieces::draft_of(&document));
+        if is_small {
+            schemas
+                .validate(&document, *detailed)
+                .map_err(|it| invalid(mismatch(&it).to_string()))?;
+        } else if schemas.validate(&document, *brief).is_err() {
+            return Err(invalid("a keyword has a value that the draft does not allow".to_owned()));
+        }
     }
     if preparation.property_patterns > MAX_PROPERTY_PATTERNS {
         return Err(invalid(format!("more than {MAX_PROPERTY_PATTERNS} patternProperties")));
@@ -165,16 +200,28 @@ fn check(all: &Documents) -> Result<(), InvalidSchema> {
     match all.unresolved() {
         None => Ok(()),
         // boon also follows nested bases, and ignores unused definitions.
-        Some(_) if preparation.subschemas <= MAX_COMPILED => compile(all, false).map(drop),
+        Some(_) if is_small && preparation.subschemas <= MAX_COMPILED => {
+            compile(all, false, &mut |_| ()).map(drop)
+        }
         Some(name) => Err(InvalidSchema::MissingImport { name: name.to_owned() }),
     }
 }
 
-fn compile(all: &Documents, with_patterns: bool) -> Result<(Schemas, SchemaIndex), InvalidSchema> {
+/// `progress` gets the number of compiled subschemas after each piece.
+fn compile(
+    all: &Documents,
+    with_patterns: bool,
+    progress: &mut dyn FnMut(usize),
+) -> Result<(Schemas, SchemaIndex), InvalidSchema> {
     let mut preparation = Preparation::new(with_patterns);
-    let own = preparation.document(&all.own);
+    let flat = (size_of(all) >= LARGE_BYTES).then(|| pieces::flatten(all)).flatten();
+    let own = preparation.document(flat.as_ref().unwrap_or(&all.own));
+    let (root, pieces, imports) = match flat {
+        Some(_) => (pieces::ROOT, pieces::order(&own), &[][..]),
+        None => ("", Vec::new(), &all.imports[..]),
+    };
     let documents =
-        all.imports.iter().map(|(name, it)| (name.clone(), preparation.document(it))).collect();
+        imports.iter().map(|(name, it)| (name.clone(), preparation.document(it))).collect();
     let (missing, url) = (Rc::default(), format!("{FOLDER}{OWN_NAME}"));
     let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
     compiler.use_loader(Box::new(Imports { documents, missing: Rc::clone(&missing) }));
@@ -189,6 +236,14 @@ fn compile(all: &Documents, with_patterns: bool) -> Result<(Schemas, SchemaIndex
         }
     };
     compiler.add_resource(&url, own).map_err(refused)?;
-    let root = compiler.compile(&url, &mut schemas).map_err(refused)?;
+    for pointer in pieces {
+        // The draft may ignore this piece. If it does not, the root has the same fault.
+        if compiler.compile(&format!("{url}#{pointer}"), &mut schemas).is_err() {
+            break;
+        }
+        progress(schemas.size());
+    }
+    let root = compiler.compile(&format!("{url}#{root}"), &mut schemas).map_err(refused)?;
+    progress(schemas.size());
     Ok((schemas, root))
 }

@@ -1,12 +1,12 @@
 //! Removes from a schema what boon refuses but registries accept.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use boon::{Compiler, Draft, Schemas};
 use serde_json::{Map, Value, json};
 
 /// boon translates a pattern in quadratic time.
-const MAX_PATTERN_BYTES: usize = 4000;
+pub const MAX_PATTERN_BYTES: usize = 4000;
 
 /// The keywords whose members have names of the author's choice.
 pub const NAMED: [&str; 6] =
@@ -20,6 +20,8 @@ pub struct Preparation {
     pub property_patterns: usize,
     pub subschemas: usize,
     ids: HashSet<String>,
+    /// The results of [`usable`].
+    patterns: HashMap<String, Option<String>>,
 }
 
 impl Preparation {
@@ -58,7 +60,11 @@ impl Preparation {
                 }
             }
             ("pattern", Value::String(pattern)) => {
-                return self.with_patterns && usable(pattern).map(|it| *pattern = it).is_some();
+                if !self.with_patterns {
+                    return false;
+                }
+                let known = self.patterns.entry(pattern.clone()).or_insert_with(|| usable(pattern));
+                return known.as_ref().map(|it| pattern.clone_from(it)).is_some();
             }
             ("required" | "enum" | "type", Value::Array(items)) => {
                 let mut seen = HashSet::new();
@@ -88,6 +94,19 @@ impl Preparation {
             keys.insert("additionalProperties".to_owned(), true.into());
         }
     }
+}
+
+/// The bytes of the paths to all values. boon keeps a path for each subschema and for each error.
+pub fn path_bytes(value: &Value, outer: usize) -> usize {
+    const LEVEL: usize = 32;
+    outer
+        + match value {
+            Value::Array(items) => items.iter().map(|it| path_bytes(it, outer + LEVEL)).sum(),
+            Value::Object(keys) => {
+                keys.iter().map(|(key, it)| path_bytes(it, outer + LEVEL + key.len())).sum()
+            }
+            _ => 0,
+        }
 }
 
 /// The pattern in a form that boon compiles. In `[\w-.]`, Java and JavaScript see no range.

@@ -74,3 +74,29 @@ fn change_behind_an_id_or_anchor_is_found() {
         assert_ne!(narrow.incompatibilities(&wide), []);
     }
 }
+
+/// boon takes the square of a piece's size.
+#[test]
+fn large_schema_is_compiled_in_small_pieces() {
+    let kinds = [
+        r#"{"type":"string"}"#,
+        r#"{"items":{"$ref":"line.json"}}"#,
+        r##"{"anyOf":[{"$ref":"#/definitions/tree"}]}"##,
+    ];
+    let properties =
+        String::from_iter((0..600).map(|at| format!(r#""é/{at}":{},"#, kinds[at % 3])));
+    let text = format!(
+        r##"{{"$id":"https://example.com/a","properties":{{{properties}"id":false}},
+        "definitions":{{"tree":{{"type":"array","items":{{"$ref":"#/definitions/tree"}}}}}}}}"##
+    );
+    let schema = super::JsonSchema::parse(&text, &line("integer")).expect("valid");
+    let mut sizes = vec![0];
+    super::compile(&schema.documents, true, &mut |size| sizes.push(size)).expect("valid");
+    assert_eq!(sizes.windows(2).map(|it| it[1] - it[0]).max(), Some(2));
+    let encode =
+        |json: &str| schema.encode(json.as_bytes(), &mut Vec::new()).map_err(|it| it.field);
+    assert_eq!(encode(r#"{"é/0":"a","é/1":[{"count":1}],"é/2":[[]]}"#), Ok(()));
+    assert_eq!(encode(r#"{"é/1":[{"count":"1"}]}"#), Err(".é/1[0].count".into()));
+    assert_eq!(encode(r#"{"é/2":[[1]]}"#), Err(".é/2".into()));
+    assert_eq!(encode(r#"{"id":1}"#), Err(".id".into()));
+}

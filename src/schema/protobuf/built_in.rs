@@ -1,5 +1,5 @@
 //! The files that clients import without a reference, because Confluent's registry has them built
-//! in. protox has those of `google/protobuf/`.
+//! in. protox has most of `google/protobuf/`.
 
 /// The package, the file within its folder, the imports, and the declarations.
 #[rustfmt::skip]
@@ -14,6 +14,10 @@ const FILES: &[(&str, &str, &[&str], &str)] = &[
         extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }"),
     ("confluent.type", "decimal", &[], "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"),
     ("confluent.type", "variant", &[], "message Variant { bytes metadata = 1; bytes value = 2; }"),
+    // These features concern only generated code, so they count as undefined options.
+    ("google.protobuf", "cpp_features", &[], ""),
+    ("google.protobuf", "go_features", &[], ""),
+    ("google.protobuf", "java_features", &[], ""),
     ("google.type", "calendar_period", &[], "
         enum CalendarPeriod {
             CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3; MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7;

@@ -9,8 +9,14 @@ use prost_reflect::{
 
 use super::print::type_name;
 use crate::Incompatibility;
+use crate::budget::Steps;
+use crate::limits::MAX_REASONS;
 
-pub fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatibility> {
+pub fn check(
+    reader: &FileDescriptor,
+    writer: &FileDescriptor,
+    mut steps: Steps<'_>,
+) -> Vec<Incompatibility> {
     let mut check = Check::default();
     let (new, old) = (reader.package_name(), writer.package_name());
     if new != old {
@@ -29,6 +35,9 @@ pub fn check(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatib
         }
     }
     while let Some((reader, writer)) = check.pending.pop() {
+        if !steps.take(1 + reader.fields().len() + writer.fields().len()) {
+            return vec![Incompatibility::too_complex()];
+        }
         check.fields(&reader, &writer);
         check.oneofs(&reader, &writer);
     }
@@ -78,7 +87,9 @@ fn oneof_of(field: &FieldDescriptor) -> Option<OneofDescriptor> {
 
 impl Check {
     fn refuse(&mut self, kind: &'static str, place: &str, description: String) {
-        self.found.push(Incompatibility::new(kind, place, description));
+        if self.found.len() < MAX_REASONS {
+            self.found.push(Incompatibility::new(kind, place, description));
+        }
     }
 
     fn compare_later(&mut self, reader: MessageDescriptor, writer: MessageDescriptor) {

@@ -9,8 +9,10 @@ use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto, Uninterpr
 use prost_reflect::{DynamicMessage, FileDescriptor, ReflectMessage as _, Value};
 use protox::file::{File, FileResolver, GoogleFileResolver};
 
+use super::bounds::{Bounds, is_too_deep};
+use super::features::{self, EDITIONS, Edition};
 use super::{built_in, editions};
-use crate::limits::{MAX_DEPTH, MAX_IMPORT_DEPTH, MAX_NAME_BYTES};
+use crate::limits::MAX_IMPORT_DEPTH;
 use crate::{Format, Import, InvalidSchema};
 use klog_base::Order as _;
 
@@ -36,11 +38,13 @@ pub fn file(
     text: &str,
     imports: &[Import],
     options: Options,
-) -> Result<FileDescriptor, InvalidSchema> {
+) -> Result<(FileDescriptor, Option<Edition>), InvalidSchema> {
     let imports = imports.iter().map(|import| (import.name.as_str(), import.text.as_str()));
     let (mut files, mut depths) = (HashMap::new(), HashMap::new());
+    let (mut bounds, mut edition) = (Bounds::default(), None);
     for (name, text) in imports.chain([(OWN_NAME, text)]) {
-        let file = read(name, text, options)?;
+        let file;
+        (file, edition) = read(name, text, options, &mut bounds)?;
         // The compiler follows imports recursively. Each file follows its own imports, so one
         // that comes later, or never, is missing here.
         let mut depth = 0;
@@ -61,7 +65,7 @@ pub fn file(
     let mut compiler = protox::Compiler::with_file_resolver(Files(files));
     compiler.open_file(OWN_NAME).map_err(refused)?;
     let file = compiler.descriptor_pool().get_file_by_name(OWN_NAME);
-    file.ok_or_else(|| invalid("the schema is empty"))
+    Ok((file.ok_or_else(|| invalid("the schema is empty"))?, edition))
 }
 
 /// The paths that a Protobuf file imports, without the built-in ones.
@@ -70,17 +74,23 @@ pub fn file(
 /// The text is not a Protobuf file.
 pub fn imported_paths(text: &str) -> Result<Vec<String>, InvalidSchema> {
     crate::limits::check_sizes(text, &[])?;
-    let mut paths =
-        read(OWN_NAME, text, Options::Imported)?.file_descriptor_proto().dependency.clone();
+    let mut paths = read(OWN_NAME, text, Options::Imported, &mut Bounds::default())?
+        .0
+        .file_descriptor_proto()
+        .dependency
+        .clone();
     paths.retain(|path| built_in_file(path).is_err());
     Ok(paths)
 }
 
 /// The `FileDescriptorProto` with its custom options, but without the positions in the text.
-pub fn without_positions(file: &FileDescriptor) -> Vec<u8> {
+pub fn without_positions(file: &FileDescriptor, edition: Option<&Edition>) -> Vec<u8> {
     let whole = file.encode_to_vec();
     let Ok(mut message) = descriptor(&whole) else { return whole };
     message.clear_field_by_name("source_code_info");
+    if let Some(edition) = edition {
+        edition.restore(&mut message);
+    }
     message.encode_to_vec()
 }
 
@@ -117,38 +127,20 @@ fn refused(error: protox::Error) -> InvalidSchema {
     }
 }
 
-fn read(name: &str, text: &str, options: Options) -> Result<File, InvalidSchema> {
-    let file = match STANDARD.decode(text.trim()) {
-        Ok(bytes) if !bytes.is_empty() => from_descriptor(name, &bytes)?,
-        _ => from_text(name, text, options)?,
-    };
-    let proto = file.file_descriptor_proto();
-    // The full name of each field repeats those around it.
-    let services = proto.service.iter().map(|it| it.name());
-    let mut names =
-        services.chain(proto.enum_type.iter().map(|it| it.name())).chain([proto.package(), name]);
-    let is_long = names.any(|name| name.len() > MAX_NAME_BYTES);
-    drop(names);
-    match is_long || has_long_name(&proto.message_type, 0) {
-        true => Err(InvalidSchema::LongName),
-        false => Ok(file),
+type Read = Result<(File, Option<Edition>), InvalidSchema>;
+
+fn read(name: &str, text: &str, options: Options, bounds: &mut Bounds) -> Read {
+    match STANDARD.decode(text.trim()) {
+        Ok(bytes) if !bytes.is_empty() => from_descriptor(name, &bytes, bounds),
+        _ => from_text(name, text, options, bounds),
     }
 }
 
-fn has_long_name(messages: &[DescriptorProto], outer: usize) -> bool {
-    messages.iter().any(|message| {
-        let length = outer + message.name().len();
-        let enums = message.enum_type.iter().map(|it| it.name());
-        let mut inner = enums
-            .chain(message.oneof_decl.iter().map(|it| it.name()))
-            .chain(message.field.iter().map(|it| it.name()));
-        length > MAX_NAME_BYTES
-            || inner.any(|name| name.len() > MAX_NAME_BYTES)
-            || has_long_name(&message.nested_type, length)
-    })
+fn unknown_edition() -> InvalidSchema {
+    invalid("the edition is not 2023 or 2024")
 }
 
-fn from_descriptor(name: &str, bytes: &[u8]) -> Result<File, InvalidSchema> {
+fn from_descriptor(name: &str, bytes: &[u8], bounds: &mut Bounds) -> Read {
     let not_one = |_| invalid("the text is neither a .proto file nor a descriptor in base64");
     let mut message = descriptor(bytes).map_err(not_one)?;
     if has_option_text(&message) {
@@ -156,7 +148,14 @@ fn from_descriptor(name: &str, bytes: &[u8]) -> Result<File, InvalidSchema> {
     }
     message.set_field_by_name("name", Value::String(name.to_owned()));
     message.clear_field_by_name("source_code_info");
-    File::decode_file_descriptor_proto(&*message.encode_to_vec()).map_err(not_one)
+    let proto: FileDescriptorProto = message.transcode_to().map_err(not_one)?;
+    bounds.check(&proto)?;
+    let mut edition = None;
+    if proto.syntax() == "editions" {
+        let known = EDITIONS.into_iter().find(|it| Some(it.1) == features::declared(&message));
+        edition = Some(Edition::extract(&mut message, known.ok_or_else(unknown_edition)?));
+    }
+    Ok((File::decode_file_descriptor_proto(&*message.encode_to_vec()).map_err(not_one)?, edition))
 }
 
 /// Such text would escape [`is_too_deep`]. A compiler leaves none.
@@ -168,24 +167,25 @@ fn has_option_text(message: &DynamicMessage) -> bool {
     })
 }
 
-fn from_text(name: &str, text: &str, options: Options) -> Result<File, InvalidSchema> {
+fn from_text(name: &str, text: &str, options: Options, bounds: &mut Bounds) -> Read {
     if is_too_deep(text) {
         return Err(InvalidSchema::TooDeep);
     }
-    let edition = editions::of(text);
-    let file = match edition {
+    let known = |name| EDITIONS.into_iter().find(|it| it.0 == name).ok_or_else(unknown_edition);
+    let declared = editions::of(text).map(known).transpose()?;
+    let file = match declared {
         None => File::from_source(name, text),
-        Some("2023" | "2024") => File::from_source(name, &editions::as_proto2(text)),
-        Some(other) => return Err(invalid(format!("edition {other} is not 2023 or 2024"))),
+        Some(_) => File::from_source(name, &editions::as_proto2(text)),
     };
     let file = file.map_err(refused)?;
-    let mut proto = file.file_descriptor_proto().clone();
-    let options = if edition.is_some() {
-        editions::apply_features(&mut proto);
-        Options::Dropped
-    } else {
-        options
-    };
+    let (mut proto, mut edition) = (file.file_descriptor_proto().clone(), None);
+    bounds.check(&proto)?;
+    if let Some(declared) = declared {
+        proto.source_code_info = None;
+        let mut message = descriptor(&proto.encode_to_vec()).map_err(invalid)?;
+        edition = Some(Edition::extract(&mut message, declared));
+        proto = message.transcode_to().map_err(invalid)?;
+    }
     let positions = proto.source_code_info.as_ref().map_or(0, |it| it.location.len());
     if positions > MAX_POSITIONS || text.len() > MAX_SOURCE_BYTES || options != Options::Imported {
         proto.source_code_info = None;
@@ -205,8 +205,8 @@ fn from_text(name: &str, text: &str, options: Options) -> Result<File, InvalidSc
     }
     // Only the original file knows the lines for later errors.
     Ok(match move_map_entries(&mut proto.message_type) || proto.source_code_info.is_none() {
-        true => File::from_file_descriptor_proto(proto),
-        false => file,
+        true => (File::from_file_descriptor_proto(proto), edition),
+        false => (file, edition),
     })
 }
 
@@ -214,7 +214,7 @@ fn drop_custom_options(message: &mut DynamicMessage) {
     let is_custom = |option: &DynamicMessage| {
         let option = option.transcode_to::<UninterpretedOption>();
         option.is_ok_and(|it| {
-            editions::is_feature(&it) || it.name.iter().any(|part| part.is_extension)
+            features::is_feature(&it) || it.name.iter().any(|part| part.is_extension)
         })
     };
     for (field, value) in message.fields_mut() {
@@ -240,37 +240,4 @@ fn move_map_entries(messages: &mut [DescriptorProto]) -> bool {
     messages
         .iter_mut()
         .fold(is_moved, |any, message| move_map_entries(&mut message.nested_type) | any)
-}
-
-/// The parser of options recurses without a limit, on brackets and on the dots of a name.
-fn is_too_deep(text: &str) -> bool {
-    let (mut rest, mut depth, mut dots) = (text.as_bytes(), 0usize, 0);
-    let skip_past = |rest: &mut &[u8], end: &[u8]| {
-        *rest = memchr::memmem::find(rest, end).map_or(&[], |at| &rest[at + end.len()..]);
-    };
-    while let Some(&byte) = rest.split_off_first() {
-        match (byte, rest.first()) {
-            (b'/', Some(b'/')) => skip_past(&mut rest, b"\n"),
-            (b'/', Some(b'*')) => {
-                rest = &rest[1..];
-                skip_past(&mut rest, b"*/");
-            }
-            (b'"' | b'\'', _) => {
-                while let Some(&inner) = rest.split_off_first().filter(|it| **it != byte) {
-                    if inner == b'\\' {
-                        rest.split_off_first();
-                    }
-                }
-            }
-            (b'{' | b'[' | b'<', _) => depth += 1,
-            (b'}' | b']' | b'>', _) => depth = depth.saturating_sub(1),
-            (b'.', _) => dots += 1,
-            (b'=' | b';' | b',' | b':', _) => dots = 0,
-            _ => {}
-        }
-        if depth + dots > MAX_DEPTH {
-            return true;
-        }
-    }
-    false
 }

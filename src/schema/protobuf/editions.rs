@@ -1,13 +1,8 @@
-//! Rewrites a file of the editions 2023 and 2024 as proto2 with the same encoding, because protox
-//! knows no editions.
-
-use prost_reflect::prost_types::field_descriptor_proto::{Label, Type};
-use prost_reflect::prost_types::{
-    DescriptorProto, FieldDescriptorProto, FileDescriptorProto, UninterpretedOption,
-};
+//! Rewrites the text of a file of the editions 2023 and 2024 as proto2, because protox knows no
+//! editions.
 
 /// The words, strings and signs of a text, each with the space and comments before it.
-fn tokens(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
+pub fn tokens(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
     std::iter::from_fn(move || {
         let mut start = rest.trim_start();
         while let Some((open, close)) =
@@ -41,7 +36,7 @@ pub fn of(text: &str) -> Option<&str> {
     (tokens.next()? == "edition").then_some(tokens.nth(1)?.trim_matches(['"', '\'']))
 }
 
-/// Keeps the lines. [`apply_features`] completes the parsed result.
+/// Keeps the lines. [`Edition::extract`](super::features::Edition::extract) completes the parsed result.
 pub fn as_proto2(text: &str) -> String {
     const NO_LABEL: [&str; 11] = [
         "message",
@@ -58,7 +53,7 @@ pub fn as_proto2(text: &str) -> String {
     ];
     // The first word of the current statement, and of those around it.
     let (mut statement, mut scopes, mut out) = (None, Vec::new(), String::new());
-    let mut tokens = tokens(text).peekable();
+    let (mut tokens, mut previous) = (tokens(text).peekable(), "");
     while let Some((space, token)) = tokens.next() {
         out.push_str(space);
         match (statement, token, tokens.peek().map(|next| next.1)) {
@@ -79,12 +74,13 @@ pub fn as_proto2(text: &str) -> String {
             }
             (Some("reserved"), ..)
                 if token.starts_with(|it: char| it.is_alphabetic() || it == '_')
-                    && !["to", "max"].contains(&token) =>
+                    && matches!(previous, "reserved" | ",") =>
             {
                 out.extend(["\"", token, "\""])
             }
             _ => out.push_str(token),
         }
+        previous = token;
         let first = statement.unwrap_or(token);
         let is_block =
             |it: &str| ["message", "enum", "oneof", "extend", "service", "rpc"].contains(&it);
@@ -101,65 +97,11 @@ pub fn as_proto2(text: &str) -> String {
     out
 }
 
-/// The features that change the encoding. Only files and fields can set them.
-#[derive(Clone, Copy, Default)]
-struct Features {
-    is_required: bool,
-    is_expanded: bool,
-    is_delimited: bool,
-}
-
-pub fn is_feature(option: &UninterpretedOption) -> bool {
-    option.name.first().is_some_and(|it| it.name_part == "features")
-}
-
-impl Features {
-    fn with(mut self, options: &[UninterpretedOption]) -> Features {
-        for option in options.iter().filter(|it| is_feature(it)) {
-            for value in
-                tokens(option.aggregate_value()).map(|it| it.1).chain([option.identifier_value()])
-            {
-                match value {
-                    "LEGACY_REQUIRED" => self.is_required = true,
-                    "EXPANDED" | "PACKED" => self.is_expanded = value == "EXPANDED",
-                    "DELIMITED" | "LENGTH_PREFIXED" => self.is_delimited = value == "DELIMITED",
-                    _ => {}
-                }
-            }
-        }
-        self
-    }
-
-    fn message(self, message: &mut DescriptorProto) {
-        let (entries, declared): (Vec<_>, Vec<_>) = message
-            .nested_type
-            .iter_mut()
-            .partition(|it| it.options.as_ref().is_some_and(|it| it.map_entry()));
-        let maps: std::collections::HashSet<&str> = entries.iter().map(|it| it.name()).collect();
-        let fields = message.field.iter_mut().chain(&mut message.extension);
-        fields.filter(|it| !maps.contains(it.type_name())).for_each(|it| self.field(it));
-        declared.into_iter().for_each(|it| self.message(it));
-    }
-
-    fn field(self, field: &mut FieldDescriptorProto) {
-        let own = field.options.as_ref().map_or(self, |it| self.with(&it.uninterpreted_option));
-        if own.is_required {
-            field.set_label(Label::Required);
-        }
-        let is_number =
-            field.type_name.is_none() && !matches!(field.r#type(), Type::String | Type::Bytes);
-        if is_number && field.label() == Label::Repeated && !own.is_expanded {
-            field.options.get_or_insert_default().packed = Some(true);
-        }
-        if own.is_delimited && field.type_name.is_some() {
-            field.set_type(Type::Group);
-        }
-    }
-}
-
-pub fn apply_features(file: &mut FileDescriptorProto) {
-    let features =
-        Features::default().with(file.options.as_ref().map_or(&[], |it| &it.uninterpreted_option));
-    file.message_type.iter_mut().for_each(|it| features.message(it));
-    file.extension.iter_mut().for_each(|it| features.field(it));
+/// Whether [`as_proto2`] drops a part of the text.
+pub fn is_lossy(text: &str) -> bool {
+    let words = || tokens(text).map(|(_, token)| token);
+    of(text).is_some()
+        && words().zip(words().skip(1)).any(|pair| {
+            matches!(pair, ("export" | "local", "message" | "enum") | ("import", "option"))
+        })
 }

@@ -1,16 +1,21 @@
 //! Protobuf. protox compiles the text, and prost-reflect converts messages with Protobuf's JSON
 //! mapping, except that fields keep their names and 64-bit integers are numbers.
 
+mod bounds;
 mod built_in;
 mod compatibility;
 mod compile;
 mod editions;
+mod features;
 mod partial;
 mod print;
 #[cfg(test)]
 mod tests;
 
 pub use self::compile::imported_paths;
+
+use std::collections::HashSet;
+use std::sync::OnceLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -21,6 +26,9 @@ use prost_reflect::{
 };
 
 use self::compile::Options;
+use self::features::Edition;
+use self::print::Layout;
+use super::budget::Steps;
 use super::json::Json;
 use super::number::holds;
 use super::{Import, Incompatibility, InvalidSchema, Mismatch, json};
@@ -32,16 +40,23 @@ const AS_JSON: SerializeOptions = SerializeOptions::new()
 
 pub struct ProtobufSchema {
     file: FileDescriptor,
-    /// The text, if it has an edition or undefined options, which `file` lacks.
+    edition: Option<Edition>,
+    /// The text, if it has parts that `file` lacks, such as undefined options.
     verbatim: Option<String>,
+    has_shadowed_names: OnceLock<bool>,
 }
 
 impl ProtobufSchema {
     pub fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, InvalidSchema> {
         let with = |options| {
-            let verbatim = (options == Options::Dropped || editions::of(text).is_some())
+            let verbatim = (options == Options::Dropped || editions::is_lossy(text))
                 .then(|| text.trim().to_owned());
-            compile::file(text, imports, options).map(|file| ProtobufSchema { file, verbatim })
+            compile::file(text, imports, options).map(|(file, edition)| ProtobufSchema {
+                file,
+                edition,
+                verbatim,
+                has_shadowed_names: OnceLock::new(),
+            })
         };
         // Confluent's registry does not resolve custom options.
         with(Options::Imported).or_else(|error| match error {
@@ -53,15 +68,35 @@ impl ProtobufSchema {
     }
 
     pub fn canonical(&self, normalize: bool) -> String {
-        self.verbatim.clone().unwrap_or_else(|| print::file(&self.file, normalize))
+        self.verbatim.clone().unwrap_or_else(|| {
+            print::file(
+                &self.file,
+                self.edition.as_ref(),
+                if normalize { Layout::Sorted } else { Layout::Kept },
+            )
+        })
+    }
+
+    pub fn with_implied_maps(&self) -> Option<String> {
+        let print = || print::file(&self.file, self.edition.as_ref(), Layout::ImpliedMaps);
+        self.verbatim.is_none().then(print)
     }
 
     pub fn serialized(&self) -> String {
-        STANDARD.encode(compile::without_positions(&self.file))
+        STANDARD.encode(compile::without_positions(&self.file, self.edition.as_ref()))
     }
 
-    pub fn incompatibilities(&self, writer: &ProtobufSchema) -> Vec<Incompatibility> {
-        compatibility::check(&self.file, &writer.file)
+    pub fn incompatibilities(
+        &self,
+        writer: &ProtobufSchema,
+        steps: Steps<'_>,
+    ) -> Vec<Incompatibility> {
+        compatibility::check(&self.file, &writer.file, steps)
+    }
+
+    pub fn field_names(&self) -> Vec<String> {
+        let messages = self.file.file_descriptor_proto().message_type.iter();
+        messages.flat_map(|it| &it.field).map(|field| field.name().to_owned()).collect()
     }
 
     pub fn message(&self, path: &[usize]) -> Result<MessageDescriptor, Mismatch> {
@@ -109,8 +144,13 @@ impl ProtobufSchema {
             let name = message.descriptor().full_name().to_owned();
             return Err(Mismatch::new(format!("no field of the data belongs to {name}")));
         }
-        partial::write(message, out);
-        Ok(())
+        let most = crate::limits::decoded_bytes(bytes.len());
+        let end = out.len() + most;
+        partial::write(message, partial::Room { anys: 0, end }, out);
+        match out.len() > end {
+            true => Err(Mismatch::new(format!("the JSON would be longer than {most} bytes"))),
+            false => Ok(()),
+        }
     }
 
     pub fn encode(&self, path: &[usize], json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
@@ -118,15 +158,26 @@ impl ProtobufSchema {
         let mut line = Vec::with_capacity(json.len());
         json::append_compact(json, &mut line)?;
         let tree = Json::parse(&line)?;
-        let message = match memchr::memmem::find(&line, partial::BYTES.as_bytes()) {
-            Some(_) => partial::read(&self.message(path)?, &tree)?,
-            None => from_json(self.message(path)?, &line)?,
+        let has_shadowed_names = *self.has_shadowed_names.get_or_init(|| {
+            self.file
+                .parent_pool()
+                .all_messages()
+                .any(|it| it.fields().any(|it| partial::is_shadowed(&it)))
+        });
+        let message = match has_shadowed_names || memchr::memmem::find(&line, b"\"@").is_some() {
+            true => partial::read(&self.message(path)?, &tree)?,
+            false => from_json(self.message(path)?, &line)?,
         };
-        check_required(&message)?;
-        check_digits(&Kind::Message(message.descriptor()), &tree)?;
-        out.extend(message.encode_to_vec());
+        out.extend(checked(message, &tree)?);
         Ok(())
     }
+}
+
+/// The bytes of a message, if it is complete and has all digits of its JSON.
+fn checked(message: DynamicMessage, json: &Json<'_>) -> Result<Vec<u8>, Mismatch> {
+    check_required(&message)?;
+    check_digits(&Kind::Message(message.descriptor()), json)?;
+    Ok(message.encode_to_vec())
 }
 
 fn from_json(message: MessageDescriptor, line: &[u8]) -> Result<DynamicMessage, Mismatch> {
@@ -139,7 +190,8 @@ fn from_json(message: MessageDescriptor, line: &[u8]) -> Result<DynamicMessage, 
     })
 }
 
-/// prost-reflect rounds floats, and integers that have a point or an exponent.
+/// prost-reflect rounds floats, and integers that have a point or an exponent. It cuts times, and
+/// keeps the last value of a repeated key.
 fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
     let digits: &str = match (kind, json) {
         (_, Json::Array(items)) => {
@@ -147,7 +199,11 @@ fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
                 .try_for_each(|(at, item)| check_digits(kind, item).map_err(|it| it.in_item(at)));
         }
         (Kind::Message(message), Json::Object(members)) => {
+            let mut names = HashSet::new();
             return members.iter().try_for_each(|(name, value)| {
+                if !names.insert(name) {
+                    return Err(Mismatch::new("the field occurs twice").in_field(name));
+                }
                 let field = match message.full_name() {
                     "google.protobuf.Struct"
                     | "google.protobuf.Value"
@@ -170,6 +226,19 @@ fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
                 &wrapped.filter(|it| it.as_message().is_none()).unwrap_or(Kind::Double),
                 json,
             );
+        }
+        (Kind::Message(message), Json::String(text)) => {
+            let decimals = || {
+                text.split('.').nth(1).unwrap_or_default().bytes().take_while(u8::is_ascii_digit)
+            };
+            return match message.name() {
+                "FloatValue" => check_digits(&Kind::Float, json),
+                "DoubleValue" => check_digits(&Kind::Double, json),
+                "Timestamp" | "Duration" if decimals().skip(9).any(|digit| digit != b'0') => {
+                    Err(Mismatch::new(format!("{text:?} is more precise than the field")))
+                }
+                _ => Ok(()),
+            };
         }
         (_, Json::Number(digits)) => digits,
         (Kind::Float | Kind::Double, Json::String(digits))

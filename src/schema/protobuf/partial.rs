@@ -1,48 +1,136 @@
 //! Converts messages with parts that Protobuf's JSON mapping cannot show, such as an `Any` of an
-//! unknown type or a `Timestamp` beyond the calendar. Such a part is `{"@bytes": BASE64}`.
+//! unknown type or a `Timestamp` beyond the calendar. Such a part is `{"@bytes": BASE64}`. The fields
+//! that the schema lacks are the member `"@unknown": BASE64` of their message.
 
 use std::collections::HashMap;
+use std::io;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message as _;
-use prost_reflect::prost_types::Any;
+use prost_reflect::prost_types::{Any, Duration, FieldMask};
 use prost_reflect::{
     DynamicMessage, FieldDescriptor, Kind, MapKey, MessageDescriptor, ReflectMessage as _, Value,
 };
 
-use super::{AS_JSON, from_json};
+use super::{AS_JSON, checked, from_json};
 use crate::Mismatch;
 use crate::json::{Json, close, put};
 
-pub const BYTES: &str = "@bytes";
+const BYTES: &str = "@bytes";
+const UNKNOWN: &str = "@unknown";
+/// Each `Any` starts the decoder's count of levels again, so only this many are opened in each other.
+const MAX_OPEN_ANYS: usize = 4;
 const ANY: &str = "google.protobuf.Any";
 
-fn write_mapped(message: &DynamicMessage, out: &mut Vec<u8>) -> bool {
-    let start = out.len();
-    let written =
-        message.serialize_with_options(&mut serde_json::Serializer::new(&mut *out), &AS_JSON);
-    written.map_err(|_| out.truncate(start)).is_ok()
+/// The limits for printing a message.
+#[derive(Clone, Copy)]
+pub struct Room {
+    /// The `Any`s around the message.
+    pub anys: usize,
+    /// Printing stops once the output is longer.
+    pub end: usize,
 }
 
-pub fn write(message: DynamicMessage, out: &mut Vec<u8>) {
-    if write_mapped(&message, out) {
-        return;
+struct Limited<'a>(&'a mut Vec<u8>, usize);
+
+impl io::Write for Limited<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
     }
-    let (descriptor, mut bytes) = (message.descriptor(), message.encode_to_vec());
-    if descriptor.package_name() != "google.protobuf" && write_fields(message, out).is_some() {
+
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0.extend_from_slice(bytes);
+        if self.0.len() > self.1 { Err(io::ErrorKind::OutOfMemory.into()) } else { Ok(()) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn is_well_known(message: &MessageDescriptor) -> bool {
+    message.package_name() == "google.protobuf"
+}
+
+/// The type that an `Any` names.
+fn packed_type(any: &MessageDescriptor, url: &str) -> Option<MessageDescriptor> {
+    any.parent_pool().get_message_by_name(url.rsplit_once('/')?.1)
+}
+
+/// The content of an `Any`. `anys` counts those around it, here and below.
+fn unpacked(message: &DynamicMessage, anys: usize) -> Option<DynamicMessage> {
+    let any: Any = message.transcode_to().ok().filter(|_| anys < MAX_OPEN_ANYS)?;
+    DynamicMessage::decode(packed_type(&message.descriptor(), &any.type_url)?, &*any.value).ok()
+}
+
+/// Whether the JSON mapping would show all fields as they are.
+fn is_known(message: &DynamicMessage, anys: usize) -> bool {
+    fn within(value: &Value, anys: usize) -> bool {
+        match value {
+            Value::Message(message) => is_known(message, anys),
+            Value::List(items) => items.iter().all(|it| within(it, anys)),
+            Value::Map(entries) => entries.values().all(|it| within(it, anys)),
+            _ => true,
+        }
+    }
+    let (descriptor, time) = (message.descriptor(), || message.transcode_to::<Duration>());
+    message.unknown_fields().next().is_none()
+        && message.fields().all(|(_, value)| within(value, anys))
+        && (descriptor.extensions().len() == 0
+            || message.extensions().all(|(_, value)| within(value, anys)))
+        && match descriptor.full_name() {
+            ANY => unpacked(message, anys).is_some_and(|content| is_known(&content, anys + 1)),
+            "google.protobuf.Value" => message.fields().next().is_some(),
+            "google.protobuf.Duration" => time().is_ok_and(|it| it.normalized() == it),
+            "google.protobuf.Timestamp" => message
+                .get_field_by_number(2)
+                .and_then(|it| it.as_i32())
+                .is_some_and(|it| (0..1_000_000_000).contains(&it)),
+            "google.protobuf.FieldMask" => message.transcode_to::<FieldMask>().is_ok_and(|it| {
+                it.paths.iter().all(|path| !path.is_empty() && !path.contains(','))
+            }),
+            _ => true,
+        }
+}
+
+fn write_mapped(message: &DynamicMessage, room: Room, out: &mut Vec<u8>) -> bool {
+    if !is_known(message, room.anys) {
+        return false;
+    }
+    let start = out.len();
+    let written = message
+        .serialize_with_options(&mut serde_json::Serializer::new(Limited(out, room.end)), &AS_JSON);
+    out.len() > room.end || written.map_err(|_| out.truncate(start)).is_ok()
+}
+
+pub fn write(mut message: DynamicMessage, mut room: Room, out: &mut Vec<u8>) {
+    if out.len() > room.end || write_mapped(&message, room, out) {
         return;
     }
     out.push(b'{');
-    if let (ANY, Ok(any)) = (descriptor.full_name(), Any::decode(&*bytes)) {
+    if message.descriptor().full_name() == ANY
+        && message.unknown_fields().next().is_none()
+        && let Ok(any) = message.transcode_to::<Any>()
+    {
         write_key("@type", out);
         put(out, &any.type_url);
         out.push(b',');
-        bytes = any.value;
+        let Some(content) = unpacked(&message, room.anys) else {
+            write_bytes(BYTES, &any.value, out);
+            return close(out, b'}');
+        };
+        (message, room.anys) = (content, room.anys + 1);
     }
-    write_key(BYTES, out);
+    if is_well_known(&message.descriptor()) || write_fields(&mut message, room, out).is_none() {
+        write_bytes(BYTES, &message.encode_to_vec(), out);
+    }
+    close(out, b'}');
+}
+
+fn write_bytes(key: &str, bytes: &[u8], out: &mut Vec<u8>) {
+    write_key(key, out);
     put(out, &STANDARD.encode(bytes));
-    out.push(b'}');
 }
 
 fn write_key(key: &str, out: &mut Vec<u8>) {
@@ -59,43 +147,52 @@ fn element(field: &FieldDescriptor) -> Option<MessageDescriptor> {
     }
 }
 
-/// Writes nothing if it fails.
-fn write_fields(mut message: DynamicMessage, out: &mut Vec<u8>) -> Option<()> {
-    let (descriptor, mut flat) = (message.descriptor(), Vec::new());
-    let nested = descriptor.fields().filter(|field| element(field).is_some());
-    let nested: Vec<_> = nested.filter_map(|it| Some((message.take_field(&it)?, it))).collect();
-    write_mapped(&message, &mut flat).then_some(())?;
-    let Json::Object(members) = Json::parse(&flat).ok()? else { return None };
-    out.push(b'{');
-    for (name, value) in
-        members.iter().filter(|it| nested.iter().all(|(_, field)| field.name() != it.0))
+/// Changes nothing if it fails.
+fn write_fields(message: &mut DynamicMessage, room: Room, out: &mut Vec<u8>) -> Option<()> {
+    let (descriptor, mut line) = (message.descriptor(), Vec::new());
+    let mut flat = DynamicMessage::new(descriptor.clone());
+    let mut nested = Vec::new();
+    for (field, value) in message.fields() {
+        match element(&field) {
+            Some(_) => nested.push(field),
+            None => flat.try_set_field(&field, value.clone()).ok()?,
+        }
+    }
+    message.extensions().for_each(|(it, value)| flat.set_extension(&it, value.clone()));
+    write_mapped(&flat, room, &mut line).then_some(())?;
+    let Json::Object(members) = Json::parse(&line).ok()? else { return None };
+    for (name, value) in members.iter().filter(|it| nested.iter().all(|field| field.name() != it.0))
     {
         write_key(name, out);
         value.write_sorted(out);
         out.push(b',');
     }
-    for (value, field) in nested {
+    for (value, field) in nested.iter().filter_map(|it| Some((message.take_field(it)?, it))) {
         write_key(field.name(), out);
-        write_value(value, out);
+        write_value(value, room, out);
     }
-    close(out, b'}');
+    let mut unknown = Vec::new();
+    message.unknown_fields().for_each(|it| it.encode(&mut unknown));
+    if !unknown.is_empty() {
+        write_bytes(UNKNOWN, &unknown, out);
+    }
     Some(())
 }
 
 /// Appends a comma too.
-fn write_value(value: Value, out: &mut Vec<u8>) {
+fn write_value(value: Value, room: Room, out: &mut Vec<u8>) {
     match value {
-        Value::Message(message) => write(message, out),
+        Value::Message(message) => write(message, room, out),
         Value::List(items) => {
             out.push(b'[');
-            items.into_iter().for_each(|item| write_value(item, out));
+            items.into_iter().for_each(|item| write_value(item, room, out));
             close(out, b']');
         }
         Value::Map(entries) => {
             out.push(b'{');
             for (key, value) in entries {
                 write_key(&key_text(key), out);
-                write_value(value, out);
+                write_value(value, room, out);
             }
             close(out, b'}');
         }
@@ -126,6 +223,11 @@ fn parse_key(map: &FieldDescriptor, text: &str) -> Option<MapKey> {
     })
 }
 
+/// Whether the name of a field is the `json_name` of another, which the mapping would prefer.
+pub fn is_shadowed(field: &FieldDescriptor) -> bool {
+    field.parent_message().get_field_by_json_name(field.name()).is_some_and(|it| it != *field)
+}
+
 /// The reverse of [`write`].
 pub fn read(descriptor: &MessageDescriptor, json: &Json<'_>) -> Result<DynamicMessage, Mismatch> {
     let mapped = |json: &Json<'_>| {
@@ -141,29 +243,48 @@ pub fn read(descriptor: &MessageDescriptor, json: &Json<'_>) -> Result<DynamicMe
     let url = text("@type").filter(|_| descriptor.full_name() == ANY);
     let raw = text(BYTES).filter(|_| members.len() == 1 + usize::from(url.is_some()));
     let raw = raw.and_then(|it| STANDARD.decode(it).ok()).and_then(|value| {
-        let bytes = match url {
+        let bytes = match url.clone() {
             Some(type_url) => Any { type_url, value }.encode_to_vec(),
             None => value,
         };
         DynamicMessage::decode(descriptor.clone(), &*bytes).ok()
     });
     // A `Struct` may have such a key of its own.
-    let is_meant =
-        |it: &DynamicMessage| descriptor.full_name() == ANY || !write_mapped(it, &mut Vec::new());
+    let is_meant = |it: &DynamicMessage| {
+        descriptor.full_name() == ANY
+            || !is_well_known(descriptor)
+            || !write_mapped(
+                it,
+                Room { anys: 0, end: crate::limits::MAX_DECODED_BYTES },
+                &mut Vec::new(),
+            )
+    };
     if let Some(message) = raw.filter(is_meant) {
         return Ok(message);
     }
-    if descriptor.package_name() == "google.protobuf" {
+    if let Some(type_url) = url
+        && let Some(of) = packed_type(descriptor, &type_url).filter(|it| !is_well_known(it))
+    {
+        let content = Json::Object(members.iter().filter(|it| it.0 != "@type").cloned().collect());
+        let content_bytes = checked(read(&of, &content)?, &content)?;
+        let any = Any { type_url, value: content_bytes }.encode_to_vec();
+        return DynamicMessage::decode(descriptor.clone(), &*any)
+            .map_err(|it| Mismatch::new(it.to_string()));
+    }
+    if is_well_known(descriptor) {
         return mapped(json);
     }
     let (mut flat, mut nested) = (Vec::new(), Vec::new());
-    for (name, value) in members {
+    let unknown = text(UNKNOWN);
+    for (name, value) in members.iter().filter(|it| unknown.is_none() || it.0 != UNKNOWN) {
         let field =
             descriptor.get_field_by_name(name).or_else(|| descriptor.get_field_by_json_name(name));
+        let shadowed =
+            field.as_ref().filter(|it| is_shadowed(it)).map(|it| it.json_name().to_owned().into());
         match field.and_then(|it| Some((element(&it)?, it))).filter(|_| *value != Json::Null) {
             Some((of, field)) => nested
                 .push((read_value(&field, &of, value).map_err(|it| it.in_field(name))?, field)),
-            None => flat.push((name.clone(), value.clone())),
+            None => flat.push((shadowed.unwrap_or_else(|| name.clone()), value.clone())),
         }
     }
     let mut message = mapped(&Json::Object(flat))?;
@@ -173,7 +294,10 @@ pub fn read(descriptor: &MessageDescriptor, json: &Json<'_>) -> Result<DynamicMe
         }
         message.try_set_field(&field, value).map_err(|it| Mismatch::new(it.to_string()))?;
     }
-    Ok(message)
+    let merged =
+        STANDARD.decode(unknown.unwrap_or_default()).ok().and_then(|it| message.merge(&*it).ok());
+    let fault = "expected fields in base64 that do not conflict with the schema";
+    merged.map(|()| message).ok_or_else(|| Mismatch::new(fault).in_field(UNKNOWN))
 }
 
 fn read_value(
@@ -183,9 +307,12 @@ fn read_value(
 ) -> Result<Value, Mismatch> {
     let one = |json| read(of, json).map(Value::Message);
     match json {
-        Json::Array(items) if field.is_list() => {
-            items.iter().map(one).collect::<Result<_, _>>().map(Value::List)
-        }
+        Json::Array(items) if field.is_list() => items
+            .iter()
+            .enumerate()
+            .map(|(at, it)| one(it).map_err(|it| it.in_item(at)))
+            .collect::<Result<_, _>>()
+            .map(Value::List),
         Json::Object(members) if field.is_map() => {
             let mut entries = HashMap::new();
             for (key, value) in members {

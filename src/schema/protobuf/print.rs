@@ -9,17 +9,37 @@ use prost_reflect::{
     FileDescriptor, Kind, MessageDescriptor, ServiceDescriptor, Syntax, Value,
 };
 
+use super::features::Edition;
 use crate::limits::MAX_DEPTH;
 use klog_base::Order as _;
 
 const MAX_FIELD_NUMBER: i64 = (1 << 29) - 1;
 
-/// `normalize` sorts imports, and fields by number.
-pub fn file(file: &FileDescriptor, normalize: bool) -> String {
+#[derive(Clone, Copy, PartialEq)]
+pub enum Layout {
+    Kept,
+    /// Sorts imports, and fields by number.
+    Sorted,
+    /// Also writes each map as `map<…>`, though that changes the indexes of later messages.
+    ImpliedMaps,
+}
+
+pub fn file(file: &FileDescriptor, edition: Option<&Edition>, layout: Layout) -> String {
+    let (normalize, implies_maps) = (layout != Layout::Kept, layout == Layout::ImpliedMaps);
     let is_proto3 = file.syntax() == Syntax::Proto3;
-    let mut text =
-        Text { out: String::new(), indent: 0, is_proto3, normalize, groups: HashSet::new() };
-    text.line(format!("syntax = \"proto{}\";", if is_proto3 { 3 } else { 2 }));
+    let mut text = Text {
+        out: String::new(),
+        indent: 0,
+        is_proto3,
+        edition,
+        normalize,
+        implies_maps,
+        groups: HashSet::new(),
+    };
+    text.line(match edition {
+        Some(edition) => format!("edition = \"{}\";", edition.name),
+        None => format!("syntax = \"proto{}\";", if is_proto3 { 3 } else { 2 }),
+    });
     if !file.package_name().is_empty() {
         text.line(format!("package {};", file.package_name()));
     }
@@ -32,8 +52,8 @@ pub fn file(file: &FileDescriptor, normalize: bool) -> String {
         let public = if proto.public_dependency.contains(&at) { "public " } else { "" };
         text.line(format!("import {public}{};", quoted(name.as_bytes())));
     }
-    text.options(&file.options());
-    let groups: HashSet<_> = file.extensions().filter_map(|it| group_of_extension(&it)).collect();
+    text.options("", &file.options());
+    let groups: HashSet<_> = file.extensions().filter_map(|it| text.group_of(&it)).collect();
     for message in file.messages().filter(|it| !groups.contains(it.full_name())) {
         text.message(&message);
     }
@@ -43,11 +63,13 @@ pub fn file(file: &FileDescriptor, normalize: bool) -> String {
     text.out
 }
 
-struct Text {
+struct Text<'a> {
     out: String,
     indent: usize,
     is_proto3: bool,
+    edition: Option<&'a Edition>,
     normalize: bool,
+    implies_maps: bool,
     /// The groups that are printed.
     groups: HashSet<String>,
 }
@@ -61,12 +83,34 @@ struct Declaration<'a> {
     options: Vec<String>,
 }
 
-fn group_of_extension(extension: &ExtensionDescriptor) -> Option<String> {
-    let kind = extension.is_group().then(|| extension.kind())?;
-    Some(kind.as_message()?.full_name().to_owned())
-}
+impl Text<'_> {
+    /// An edition has no groups: its delimited fields name ordinary messages.
+    fn group_of(&self, extension: &ExtensionDescriptor) -> Option<String> {
+        let kind = (extension.is_group() && self.edition.is_none()).then(|| extension.kind())?;
+        Some(kind.as_message()?.full_name().to_owned())
+    }
 
-impl Text {
+    fn reserve(&mut self, name: &str) {
+        let is_word = name.starts_with(|it: char| !it.is_ascii_digit())
+            && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+        let name = if self.edition.is_some() && is_word {
+            name.to_owned()
+        } else {
+            quoted(name.as_bytes())
+        };
+        self.line(format!("reserved {name};"));
+    }
+
+    /// The options and features of the declaration with a full name.
+    fn assignments(&self, name: &str, options: &DynamicMessage) -> Vec<String> {
+        let mut all = assignments(options);
+        if let Some(edition) = self.edition {
+            all.retain(|it| it != "packed = true");
+            all.extend(edition.assignments(name));
+        }
+        all
+    }
+
     fn line(&mut self, line: String) {
         self.out.extend(std::iter::repeat_n("  ", self.indent));
         self.out.push_str(&line);
@@ -84,8 +128,10 @@ impl Text {
         self.line("}".to_owned());
     }
 
-    fn options(&mut self, options: &DynamicMessage) {
-        assignments(options).into_iter().for_each(|option| self.line(format!("option {option};")));
+    fn options(&mut self, name: &str, options: &DynamicMessage) {
+        self.assignments(name, options)
+            .into_iter()
+            .for_each(|option| self.line(format!("option {option};")));
     }
 
     fn message(&mut self, message: &MessageDescriptor) {
@@ -93,14 +139,14 @@ impl Text {
     }
 
     fn body(&mut self, message: &MessageDescriptor) {
-        self.options(&message.options());
+        self.options(message.full_name(), &message.options());
         let proto = message.descriptor_proto();
         for range in &proto.reserved_range {
             let range = span(range.start(), i64::from(range.end()) - 1, MAX_FIELD_NUMBER);
             self.line(format!("reserved {range};"));
         }
         for name in &proto.reserved_name {
-            self.line(format!("reserved {};", quoted(name.as_bytes())));
+            self.reserve(name);
         }
         for range in &proto.extension_range {
             let range = span(range.start(), i64::from(range.end()) - 1, MAX_FIELD_NUMBER);
@@ -110,8 +156,9 @@ impl Text {
         // a declared message, so that the indexes stay.
         let nested: Vec<_> = message.child_messages().collect();
         let declared = nested.iter().rposition(|it| !it.is_map_entry()).map_or(0, |at| at + 1);
+        let entries = nested.iter().skip(if self.implies_maps { 0 } else { declared });
         let mut implied: HashSet<_> =
-            nested[declared..].iter().map(|it| it.full_name().to_owned()).collect();
+            entries.filter(|it| it.is_map_entry()).map(|it| it.full_name().to_owned()).collect();
         let declared_fields =
             proto.field.iter().filter_map(|it| message.get_field_by_name(it.name()));
         let mut fields: Vec<_> = declared_fields.collect();
@@ -124,7 +171,7 @@ impl Text {
                 None => self.field(field, false, &implied),
                 Some(oneof) if oneofs.insert(oneof.name().to_owned()) => {
                     self.block(format!("oneof {}", oneof.name()), |text| {
-                        text.options(&oneof.options());
+                        text.options(oneof.full_name(), &oneof.options());
                         let mut members: Vec<_> = oneof.fields().collect();
                         if text.normalize {
                             members.order_by_key(FieldDescriptor::number);
@@ -135,9 +182,12 @@ impl Text {
                 Some(_) => {}
             }
         }
-        let groups = fields.iter().filter(|field| field.is_group()).map(FieldDescriptor::kind);
+        let groups = fields
+            .iter()
+            .filter(|field| field.is_group() && self.edition.is_none())
+            .map(FieldDescriptor::kind);
         implied.extend(groups.filter_map(|kind| Some(kind.as_message()?.full_name().to_owned())));
-        implied.extend(message.child_extensions().filter_map(|it| group_of_extension(&it)));
+        implied.extend(message.child_extensions().filter_map(|it| self.group_of(&it)));
         for inner in nested.iter().filter(|it| !implied.contains(it.full_name())) {
             self.message(inner);
         }
@@ -148,6 +198,7 @@ impl Text {
     fn label(&self, cardinality: Cardinality, proto: &FieldDescriptorProto) -> &'static str {
         match cardinality {
             Cardinality::Repeated => "repeated ",
+            _ if self.edition.is_some() => "",
             Cardinality::Required => "required ",
             Cardinality::Optional if !self.is_proto3 || proto.proto3_optional() => "optional ",
             Cardinality::Optional => "",
@@ -156,7 +207,7 @@ impl Text {
 
     fn field(&mut self, field: &FieldDescriptor, in_oneof: bool, implied: &HashSet<String>) {
         let (proto, kind) = (field.field_descriptor_proto(), field.kind());
-        let mut options = assignments(&field.options());
+        let mut options = self.assignments(field.full_name(), &field.options());
         if field.json_name() != camel_case(field.name()) {
             options.insert(0, format!("json_name = {}", quoted(field.json_name().as_bytes())));
         }
@@ -180,7 +231,7 @@ impl Text {
                 label: text.label(extension.cardinality(), proto),
                 kind: extension.kind(),
                 is_group: extension.is_group(),
-                options: assignments(&extension.options()),
+                options: text.assignments(extension.full_name(), &extension.options()),
             });
         });
     }
@@ -207,19 +258,21 @@ impl Text {
     }
 
     fn may_open(&mut self, group: &MessageDescriptor) -> bool {
-        self.indent < MAX_DEPTH && self.groups.insert(group.full_name().to_owned())
+        self.edition.is_none()
+            && self.indent < MAX_DEPTH
+            && self.groups.insert(group.full_name().to_owned())
     }
 
     fn enumeration(&mut self, enumeration: &EnumDescriptor) {
         self.block(format!("enum {}", enumeration.name()), |text| {
-            text.options(&enumeration.options());
+            text.options(enumeration.full_name(), &enumeration.options());
             let proto = enumeration.enum_descriptor_proto();
             for range in &proto.reserved_range {
                 let range = span(range.start(), range.end().into(), i32::MAX.into());
                 text.line(format!("reserved {range};"));
             }
             for name in &proto.reserved_name {
-                text.line(format!("reserved {};", quoted(name.as_bytes())));
+                text.reserve(name);
             }
             let values =
                 proto.value.iter().filter_map(|it| enumeration.get_value_by_name(it.name()));
@@ -229,7 +282,7 @@ impl Text {
                 rest.order_by_key(|value| value.number());
             }
             for value in values {
-                let options = bracketed(&assignments(&value.options()));
+                let options = bracketed(&text.assignments(value.full_name(), &value.options()));
                 text.line(format!("{} = {}{options};", value.name(), value.number()));
             }
         });
@@ -237,7 +290,7 @@ impl Text {
 
     fn service(&mut self, service: &ServiceDescriptor) {
         self.block(format!("service {}", service.name()), |text| {
-            text.options(&service.options());
+            text.options(service.full_name(), &service.options());
             for method in service.methods() {
                 let side = |streams: bool, message: MessageDescriptor| {
                     format!("({}.{})", if streams { "stream " } else { "" }, message.full_name())
@@ -245,7 +298,7 @@ impl Text {
                 let input = side(method.is_client_streaming(), method.input());
                 let output = side(method.is_server_streaming(), method.output());
                 let head = format!("rpc {}{input} returns {output}", method.name());
-                text.block(head, |text| text.options(&method.options()));
+                text.block(head, |text| text.options(method.full_name(), &method.options()));
             }
         });
     }

@@ -2,3 +2,4 @@
 
 mod avro_verdicts;
 mod clients;
+mod growth;

@@ -122,6 +122,18 @@ fn encoding_neither_rounds_nor_guesses() {
     assert_eq!(avro(r#""float""#, "0.10000000149011612").as_deref(), Ok("0.1"));
     assert!(avro(r#""float""#, "16777217").is_err_and(|it| it.contains("rounded")));
     assert!(avro(r#"{"type":"int","logicalType":"time-millis"}"#, r#""18:30:00+02:00""#).is_err());
+    assert_eq!(
+        avro(r#"["double","long"]"#, "1700000000123456800").as_deref(),
+        Ok(r#"{"long":1700000000123456800}"#)
+    );
+    assert_eq!(avro(r#"["bytes","string"]"#, r#""test""#).as_deref(), Ok(r#"{"string":"test"}"#));
+    assert!(
+        avro(
+            r#"{"type":"long","logicalType":"timestamp-millis"}"#,
+            r#""2026-01-01T10:00:00+02:00Z""#
+        )
+        .is_err()
+    );
     let twins =
         r#"[{"type":"record","name":"A","fields":[]},{"type":"record","name":"B","fields":[]}]"#;
     assert!(avro(twins, "{}").is_err_and(|it| it.contains("both A and B")));

@@ -4,6 +4,7 @@ mod api;
 mod commands;
 mod compatibility_tables;
 mod formats;
+mod protobuf;
 mod records;
 mod registry;
 mod rights;

@@ -1,5 +1,7 @@
 //! Schemas, their records, and requests to the registry.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use klog::auth::Operation;
 use klog::registry::State;
 use klog::registry::api::{Request, Resource, Rights, answer};
@@ -7,9 +9,12 @@ use klog::registry::records::Change;
 use klog::schema::{Format, Schema, framing, json};
 
 /// The first byte selects the format. Three lines follow: a schema, another one, and a value, which
-/// counts as bytes and as JSON.
+/// counts as bytes and as JSON. After the byte `D`, all is one Protobuf descriptor.
 pub fn schema(input: &[u8]) {
     let Some((kind, rest)) = input.split_first() else { return };
+    if *kind == b'D' {
+        return schema(format!("1{}\n\n{{}}", STANDARD.encode(rest)).as_bytes());
+    }
     let format = [Format::Avro, Format::Protobuf, Format::Json][usize::from(*kind) % 3];
     let mut lines = rest.splitn(3, |byte| *byte == b'\n');
     let mut next = || Schema::parse(format, str::from_utf8(lines.next()?).ok()?, &[]).ok();
@@ -20,6 +25,7 @@ pub fn schema(input: &[u8]) {
     }
     let _ = schema.check_defaults();
     let _ = Schema::parse(format, &schema.canonical(true), &[]);
+    let _ = schema.serialized().map(|descriptor| Schema::parse(format, &descriptor, &[]));
     let _ = other.map(|other| (schema.incompatibilities(&other), other.incompatibilities(&schema)));
     let message = schema.message_path(None).unwrap_or_default();
     let mut encoded = Vec::new();

@@ -1,0 +1,124 @@
+//! Refuses the files on which the compiler would spend more than linear time or memory.
+
+use prost_reflect::prost_types::{
+    DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto,
+};
+
+use crate::InvalidSchema;
+use crate::limits::{MAX_DEPTH, MAX_NAME_BYTES};
+use klog_base::Order as _;
+
+/// The compiler compares each number with each range of its message or enum.
+const MAX_RANGES: usize = 1000;
+/// It keeps an error for each range that contains a used number.
+const MAX_OVERLAP: usize = 4;
+/// It searches an enum for each default.
+const MAX_SEARCHED_VALUES: usize = 20_000_000;
+
+/// Checks the files of one schema.
+#[derive(Default)]
+pub struct Bounds {
+    enum_defaults: usize,
+    largest_enum: usize,
+}
+
+/// The full name of each declaration repeats those around it.
+fn check_name(bytes: usize) -> Result<(), InvalidSchema> {
+    if bytes > MAX_NAME_BYTES { Err(InvalidSchema::LongName) } else { Ok(()) }
+}
+
+/// The ranges include their ends.
+fn check_ranges(ranges: Vec<(i32, i32)>) -> Result<(), InvalidSchema> {
+    let count = ranges.len();
+    let (mut starts, mut ends): (Vec<_>, Vec<_>) =
+        ranges.into_iter().filter(|it| it.0 <= it.1).unzip();
+    starts.order();
+    ends.order();
+    match count > MAX_RANGES
+        || starts.iter().skip(MAX_OVERLAP).zip(&ends).any(|(start, end)| start <= end)
+    {
+        true => {
+            Err(InvalidSchema::TooMany { what: "ranges in one message or enum, or for one number" })
+        }
+        false => Ok(()),
+    }
+}
+
+impl Bounds {
+    pub fn check(&mut self, file: &FileDescriptorProto) -> Result<(), InvalidSchema> {
+        check_name(file.name().len().max(file.package().len()))?;
+        file.service.iter().try_for_each(|it| check_name(it.name().len()))?;
+        self.fields(&file.extension)?;
+        self.enums(&file.enum_type)?;
+        self.messages(&file.message_type, 0)?;
+        match self.enum_defaults.saturating_mul(self.largest_enum) > MAX_SEARCHED_VALUES {
+            true => Err(InvalidSchema::TooMany { what: "defaults of large types" }),
+            false => Ok(()),
+        }
+    }
+
+    fn messages(&mut self, all: &[DescriptorProto], outer: usize) -> Result<(), InvalidSchema> {
+        for message in all {
+            let length = outer + message.name().len();
+            check_name(length)?;
+            message.oneof_decl.iter().try_for_each(|it| check_name(it.name().len()))?;
+            let reserved = message.reserved_range.iter().map(|it| (it.start(), it.end()));
+            let ranges =
+                reserved.chain(message.extension_range.iter().map(|it| (it.start(), it.end())));
+            check_ranges(ranges.map(|(start, end)| (start, end.saturating_sub(1))).collect())?;
+            self.fields(&message.field)?;
+            self.fields(&message.extension)?;
+            self.enums(&message.enum_type)?;
+            self.messages(&message.nested_type, length)?;
+        }
+        Ok(())
+    }
+
+    fn fields(&mut self, all: &[FieldDescriptorProto]) -> Result<(), InvalidSchema> {
+        self.enum_defaults +=
+            all.iter().filter(|it| it.type_name.is_some() && it.default_value.is_some()).count();
+        all.iter().try_for_each(|it| check_name(it.name().len()))
+    }
+
+    fn enums(&mut self, all: &[EnumDescriptorProto]) -> Result<(), InvalidSchema> {
+        for one in all {
+            self.largest_enum = self.largest_enum.max(one.value.len());
+            check_name(one.name().len())?;
+            check_ranges(one.reserved_range.iter().map(|it| (it.start(), it.end())).collect())?;
+        }
+        Ok(())
+    }
+}
+
+/// The parser of options recurses without a limit, on brackets and on the dots of a name.
+pub fn is_too_deep(text: &str) -> bool {
+    let (mut rest, mut depth, mut dots) = (text.as_bytes(), 0usize, 0);
+    let skip_past = |rest: &mut &[u8], end: &[u8]| {
+        *rest = memchr::memmem::find(rest, end).map_or(&[], |at| &rest[at + end.len()..]);
+    };
+    while let Some(&byte) = rest.split_off_first() {
+        match (byte, rest.first()) {
+            (b'/', Some(b'/')) => skip_past(&mut rest, b"\n"),
+            (b'/', Some(b'*')) => {
+                rest = &rest[1..];
+                skip_past(&mut rest, b"*/");
+            }
+            (b'"' | b'\'', _) => {
+                while let Some(&inner) = rest.split_off_first().filter(|it| **it != byte) {
+                    if inner == b'\\' {
+                        rest.split_off_first();
+                    }
+                }
+            }
+            (b'{' | b'[' | b'<', _) => depth += 1,
+            (b'}' | b']' | b'>', _) => depth = depth.saturating_sub(1),
+            (b'.', _) => dots += 1,
+            (b'=' | b';' | b',' | b':', _) => dots = 0,
+            _ => {}
+        }
+        if depth + dots > MAX_DEPTH {
+            return true;
+        }
+    }
+    false
+}
