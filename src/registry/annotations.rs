@@ -19,6 +19,21 @@ pub fn is_blank(value: &Value) -> bool {
     }
 }
 
+/// Each new version keeps a copy of the annotations as a tree, so their memory is limited.
+pub fn is_too_large(annotations: &Value) -> bool {
+    fn memory(value: &Value) -> usize {
+        32 + match value {
+            Value::String(text) => text.len(),
+            Value::Array(items) => items.iter().map(memory).sum(),
+            Value::Object(members) => {
+                members.iter().fold(600, |sum, (key, it)| sum + 64 + key.len() + memory(it))
+            }
+            _ => 0,
+        }
+    }
+    memory(annotations) > 1 << 20
+}
+
 pub fn property<'a>(metadata: &'a Option<Value>, name: &str) -> Option<&'a str> {
     metadata.as_ref()?["properties"][name].as_str()
 }

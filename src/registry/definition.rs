@@ -46,6 +46,15 @@ fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
 }
 
 impl Definition {
+    /// The types of the enabled rules that a serializer runs.
+    pub fn write_rules(&self) -> Vec<&str> {
+        let rules = self.rule_set.iter().flat_map(annotations::rules).filter(|rule| {
+            rule["disabled"] != true
+                && rule["mode"].as_str().is_none_or(|it| it.starts_with("WRITE"))
+        });
+        rules.filter_map(|rule| rule["type"].as_str()).collect()
+    }
+
     /// The id that headers carry, as Confluent's registry computes it.
     pub(super) fn guid(&self) -> Guid {
         let mut hash = self.hash_of_text();

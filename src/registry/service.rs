@@ -20,6 +20,7 @@ use klog_http::Budget;
 use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchOptions, BatchProducer, MAX_DECOMPRESSED_BYTES, split_any,
 };
+use klog_schema::StepBudget;
 
 /// Far above the ids that a controller gives to producers.
 const BASE_PRODUCER_ID: i64 = 1 << 62;
@@ -70,15 +71,27 @@ pub trait Store: Send + Sync + 'static {
     fn now(&self) -> Millis;
 }
 
+type KeyAndValue = (Vec<u8>, Option<Vec<u8>>);
+
 /// The state after the records before `next`.
 #[derive(Clone, Default)]
 struct Replayed {
     state: State,
     topic: Option<TopicId>,
     next: i64,
-    /// The producer id and checksum of the batch that this node is appending.
-    awaited: Option<(i64, u32)>,
+    /// The producer id and the records of the batch that this node is appending. The leader may
+    /// change its timestamps and compression.
+    awaited: Option<(i64, Arc<[KeyAndValue]>)>,
     has_awaited: bool,
+}
+
+/// Ends the work of a request with its future, which a closed connection drops.
+struct Cancellation(Arc<StepBudget>);
+
+impl Drop for Cancellation {
+    fn drop(&mut self) {
+        self.0.cancel();
+    }
 }
 
 pub struct Registry<S> {
@@ -179,10 +192,12 @@ impl<S: Store> Registry<S> {
             return api::answer(&state, &request, &*rights);
         }
         let worker = if parses { &self.parsers } else { &self.readers }.reserve(user, 1).await;
+        let budget = Arc::new(StepBudget::default());
+        let _cancellation = Cancellation(budget.clone());
         let answer = tokio::task::spawn_blocking(move || {
             // A client that hangs up frees the worker only when the thread is free.
             let _worker = worker;
-            api::answer(&state, &request, &*rights)
+            api::answer_within(&state, &request, &*rights, &budget)
         });
         answer.await.map_err(|error| ApiError::Store(error.to_string()))?
     }
@@ -196,12 +211,13 @@ impl<S: Store> Registry<S> {
     ) -> Result<bool, ApiError> {
         let producer =
             BatchProducer { id: BASE_PRODUCER_ID + seen.next, epoch: 0, base_sequence: 0 };
+        let records: Arc<[_]> = changes.iter().map(Change::to_record).collect();
         let batch =
-            batch_of(changes, producer, self.store.now()).ok_or(ApiError::RecordTooLarge)?;
+            batch_of(&records, producer, self.store.now()).ok_or(ApiError::RecordTooLarge)?;
         {
             let _reading = self.reading.lock().await;
             let mut newest = self.newest.lock();
-            (newest.awaited, newest.has_awaited) = (Some((producer.id, batch.header().crc)), false);
+            (newest.awaited, newest.has_awaited) = (Some((producer.id, records)), false);
         }
         // Only the log tells whose batch won, also after a lost response.
         retry(deadline, || async {
@@ -246,7 +262,14 @@ impl<S: Store> Registry<S> {
         while replayed.next < end.get() {
             let (start, bytes) = self.store.read(Offset::new(replayed.next)).await?;
             let from = replayed.next;
-            replayed.next = from.max(start.get());
+            if start.get() > from {
+                tracing::warn!(
+                    "the registry's topic has lost its records before offset {start}; schemas may be missing, and new ids begin above {start}"
+                );
+                // Each lost record may have used an id.
+                replayed.state.replay(Change::HighestId(start.get().min(1 << 30) as i32));
+                replayed.next = start.get();
+            }
             let replay = tokio::task::spawn_blocking(move || replayed.replay(bytes));
             replayed =
                 replay.await.map_err(|error| StoreError::Unreachable(error.to_string()))??;
@@ -271,11 +294,19 @@ impl Replayed {
             };
             batch.check_crc().map_err(|error| damaged(&error))?;
             let header = if let AnyBatch::V2(batch) = &batch { Some(batch.header()) } else { None };
-            self.has_awaited |=
-                header.is_some_and(|it| self.awaited == Some((it.producer_id, it.crc)));
+            let awaited = self
+                .awaited
+                .clone()
+                .filter(|(id, _)| header.is_some_and(|it| it.producer_id == *id));
+            let mut records = Vec::new();
             if !header.is_some_and(|it| it.is_control()) {
                 for record in batch.records(MAX_DECOMPRESSED_BYTES).map_err(|it| damaged(&it))? {
                     let record = record.map_err(|error| damaged(&error))?;
+                    if awaited.is_some() {
+                        let [key, value] = [&record.key, &record.value]
+                            .map(|it| it.as_deref().map(<[u8]>::to_vec));
+                        records.push((key.unwrap_or_default(), value));
+                    }
                     if record.offset >= at {
                         self.apply(
                             record.offset,
@@ -286,6 +317,7 @@ impl Replayed {
                     }
                 }
             }
+            self.has_awaited |= awaited.is_some_and(|(_, own)| *own == *records);
             self.next = at.max(batch.last_offset() + 1);
         }
         Ok(self)
@@ -313,10 +345,10 @@ impl Replayed {
     }
 }
 
-fn batch_of(changes: &[Change], producer: BatchProducer, now: Millis) -> Option<Batch> {
+fn batch_of(records: &[KeyAndValue], producer: BatchProducer, now: Millis) -> Option<Batch> {
     let mut builder = BatchBuilder::new(BatchOptions { producer, ..BatchOptions::default() });
-    for (key, value) in changes.iter().map(Change::to_record) {
-        builder.append(now.0, Some(&key), value.as_deref(), []).ok()?;
+    for (key, value) in records {
+        builder.append(now.0, Some(key), value.as_deref(), []).ok()?;
     }
     Batch::new(builder.build().ok()?).ok()
 }

@@ -13,8 +13,8 @@ use super::records::{Change, VersionValue};
 use super::settings::Config;
 use super::words::Words;
 use super::{Definition, Level, Mode};
-use klog_schema::Schema;
 use klog_schema::framing::Guid;
+use klog_schema::{InvalidSchema, Schema, StepBudget};
 
 /// The context whose settings apply where no others do.
 const GLOBAL_CONTEXT: &str = ":.__GLOBAL:";
@@ -221,6 +221,26 @@ impl State {
         self.versions.values().map(|it| &**it)
     }
 
+    /// The named contexts, as `:.name:`.
+    pub(super) fn contexts(&self) -> impl Iterator<Item = &str> {
+        let from = |start: String| {
+            let later = self.versions.range((Arc::from(start), i32::MIN)..).map(|(_, it)| it);
+            later
+                .take_while(|it| it.subject.starts_with(":."))
+                .map(|it| it.context())
+                .find(|it| !it.is_empty())
+        };
+        // A semicolon is the letter after a colon.
+        std::iter::successors(from(":.".to_owned()), move |it| {
+            from(format!("{};", &it[..it.len() - 1]))
+        })
+    }
+
+    /// The subjects that have a config of their own.
+    pub(super) fn configured(&self) -> impl Iterator<Item = &str> {
+        self.configs.keys().filter_map(Option::as_deref)
+    }
+
     /// The oldest first.
     pub(super) fn versions_of(
         &self,
@@ -280,18 +300,35 @@ impl State {
     }
 
     /// Parses a definition for a subject, with the versions that it refers to.
-    pub(super) fn parse(&self, subject: &str, it: &Definition) -> Result<Schema, Unresolved> {
-        let find = |subject: &str, version| Some(&self.version(subject, version)?.definition);
+    pub(super) fn parse(
+        &self,
+        subject: &str,
+        it: &Definition,
+        budget: &StepBudget,
+    ) -> Result<Schema, Unresolved> {
+        if !budget.spend_bytes(it.schema.len()) {
+            return Err(Unresolved::Invalid(InvalidSchema::TooManyImports));
+        }
+        let find = |subject: &str, version| {
+            let found = &self.version(subject, version)?.definition;
+            budget.spend_bytes(found.schema.len()).then_some(found)
+        };
         let imports = imports::collect(context_of(subject), &it.references, find)?;
         Schema::parse(it.schema_type, &it.schema, &imports).map_err(Unresolved::Invalid)
     }
 
-    pub(super) fn fingerprint(&self, of: &Version, normalize: bool) -> Option<Fingerprint> {
+    pub(super) fn fingerprint(
+        &self,
+        of: &Version,
+        normalize: bool,
+        budget: &StepBudget,
+    ) -> Option<Fingerprint> {
         let cell = &of.fingerprints[usize::from(normalize)];
         if let Some(known) = cell.get() {
             return *known;
         }
-        match self.parse(&of.subject, &of.definition) {
+        match self.parse(&of.subject, &of.definition, budget) {
+            Err(_) if budget.left() == 0 => None,
             // An import may still bring the reference.
             Err(Unresolved::Missing { .. }) => None,
             parsed => {

@@ -8,9 +8,11 @@ use crate::imports::{self, context_of, qualified};
 use crate::state::Version;
 use crate::{Definition, Mode, State};
 use klog_auth::Operation;
-use klog_schema::Schema;
+use klog_schema::{Schema, StepBudget};
 
 const MAX_SUBJECT_BYTES: usize = 1000;
+/// The JSON of a request becomes a tree, which takes up to a hundred times its bytes.
+const MAX_BODY_VALUES: usize = 50_000;
 pub(super) const HIDDEN_DETAILS: &str =
     "the details need the right Describe on all referenced subjects";
 
@@ -43,6 +45,7 @@ pub(super) struct Call<'a> {
     pub request: &'a Request,
     /// From the path, as `:.name:`.
     pub context: Option<String>,
+    pub budget: &'a StepBudget,
     rights: &'a dyn Rights,
     parameters: Vec<(String, String)>,
 }
@@ -57,15 +60,19 @@ impl<'a> Call<'a> {
         state: &'a State,
         request: &'a Request,
         rights: &'a dyn Rights,
+        budget: &'a StepBudget,
         context: Option<String>,
     ) -> Result<Call<'a>, ApiError> {
+        if klog_schema::json::count_signs(&request.body, b"{[,") > MAX_BODY_VALUES {
+            return Err(ApiError::RequestTooLarge);
+        }
         let parameter = |pair: &str| {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             Ok((decoded(name)?, decoded(&value.replace('+', " "))?))
         };
         let parameters =
             request.query.split('&').map(parameter).collect::<Result<_, ApiError>>()?;
-        Ok(Call { state, request, context, rights, parameters })
+        Ok(Call { state, request, context, budget, rights, parameters })
     }
 
     pub fn parameters<'b>(&'b self, name: &'b str) -> impl Iterator<Item = &'b str> {
@@ -121,6 +128,23 @@ impl<'a> Call<'a> {
         self.alias_of(&named).map_or(Ok(named), |meant| self.permitted(operation, meant))
     }
 
+    /// Reads the subject that a path means. A plain name that the default context lacks is tried in
+    /// the others: a deserializer that has found an id there knows only the plain name.
+    pub fn in_any_context<T>(
+        &self,
+        name: &str,
+        read: &dyn Fn(&str) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        let subject = self.subject(Operation::Describe, name)?;
+        let exists = |subject: &str| self.state.versions_of(subject).next().is_some();
+        if self.context.is_some() || subject != name || name.starts_with(":.") || exists(name) {
+            return read(&subject);
+        }
+        let others = self.state.contexts().map(|context| qualified(context, name));
+        let mut others = others.filter(|it| exists(it) && self.shows_subject(it));
+        others.find_map(|it| read(&it).ok()).map_or_else(|| read(name), Ok)
+    }
+
     /// The subject, if it is valid and the client has the right on it.
     pub fn permitted(&self, operation: Operation, subject: String) -> Result<String, ApiError> {
         let is_reserved =
@@ -153,7 +177,7 @@ impl<'a> Call<'a> {
 
     pub fn parse(&self, subject: &str, definition: &Definition) -> Result<Schema, ApiError> {
         self.state
-            .parse(subject, definition)
+            .parse(subject, definition, self.budget)
             .map_err(|error| self.redacted(subject, definition, error.into()))
     }
 
@@ -214,6 +238,11 @@ impl<'a> Call<'a> {
         let Version { subject, definition, .. } = version;
         let serialized = match self.parameter("format") {
             Some("serialized") => self.parse(subject, definition)?.serialized(),
+            Some("resolved")
+                if !definition.references.is_empty() && self.shows_imports(subject, definition) =>
+            {
+                self.parse(subject, definition)?.written_out()
+            }
             _ => None,
         };
         Ok(serialized.unwrap_or_else(|| definition.schema.clone()))

@@ -18,6 +18,8 @@ struct Submitted {
     id: Option<i32>,
     #[serde(default)]
     version: Option<i32>,
+    #[serde(default, rename = "propagateSchemaTags")]
+    propagates_tags: Option<bool>,
     #[serde(flatten)]
     definition: Definition,
 }
@@ -28,8 +30,11 @@ pub(super) struct Candidate {
     pub definition: Definition,
     /// The `metadata` and the `ruleSet` of the request itself.
     submitted: [Option<Value>; 2],
-    /// Whether the request has only annotations, for the latest schema.
-    amends: bool,
+    /// Whether only the latest version counts as equal: the request amends it, or has the version -1.
+    must_be_latest: bool,
+    /// Whether the request asks for the tags in the latest schema, and that may have some.
+    pub wants_tags: bool,
+    pub is_descriptor: bool,
     pub parsed: Schema,
     pub normalize: bool,
     pub id: Option<i32>,
@@ -50,7 +55,7 @@ impl<'a> Call<'a> {
             return Err(ApiError::InvalidDefinition("metadata and ruleSet must be objects".into()));
         }
         if !is_blank(&body["schemaTagsToAdd"]) || !is_blank(&body["schemaTagsToRemove"]) {
-            return Err(ApiError::InvalidDefinition("klog does not edit tags in a schema".into()));
+            return Err(ApiError::TagEdit);
         }
         let amends = (body["schema"].is_null() || body["schema"] == "")
             && annotations.iter().any(|it| it.is_object());
@@ -65,7 +70,13 @@ impl<'a> Call<'a> {
     pub fn candidate(&self, subject: &str) -> Result<Candidate, ApiError> {
         let latest =
             self.state.versions_of(subject).rfind(|it| !it.deleted).map(|it| &it.definition);
-        let (Submitted { id, version, mut definition }, amends) = self.submitted(latest)?;
+        let (Submitted { id, version, propagates_tags, mut definition }, amends) =
+            self.submitted(latest)?;
+        let (must_be_latest, is_numbered) =
+            (amends || version == Some(-1), version.is_some_and(|it| it != 0));
+        let has_tags =
+            |it: &Definition| it.schema.contains("confluent") && it.schema.contains("tags");
+        let wants_tags = propagates_tags == Some(true) && !amends && latest.is_some_and(has_tags);
         let [id, version] = [id, version].map(|number| number.filter(|it| *it > 0));
         if definition.references.len() > MAX_IMPORTS {
             return Err(InvalidSchema::TooManyImports.into());
@@ -80,7 +91,17 @@ impl<'a> Call<'a> {
         }
         let config = self.state.config(Some(subject));
         let normalize = self.flag("normalize") || config.normalize == Some(true);
-        let parsed = self.parse(subject, &definition)?;
+        let mut parsed = self.parse(subject, &definition)?;
+        // Java's serializer sends text, and skips the entries of maps in its indexes if it normalizes.
+        // Clients that send descriptors always count them.
+        if self.flag("normalize")
+            && id.is_none()
+            && definition.schema.contains("map_entry")
+            && let Some(text) = parsed.with_implied_maps()
+        {
+            definition.schema = text;
+            parsed = self.parse(subject, &definition)?;
+        }
         // Readers expect text, also if the writer has sent a descriptor in base64.
         let is_descriptor =
             definition.schema_type == Format::Protobuf && !definition.schema.contains([';', '{']);
@@ -102,12 +123,25 @@ impl<'a> Call<'a> {
             let rule_set = rule_set.or_else(|| latest?.rule_set.clone());
             definition.metadata =
                 merged([&config.default_metadata, &metadata, &config.override_metadata]);
+            // The registration fills in the number, so the version gets an id of its own.
+            let number = is_numbered.then(|| json!({ "properties": { VERSION: "0" } }));
+            definition.metadata = merged([&definition.metadata, &number, &None]);
             definition.rule_set =
                 merged([&config.default_rule_set, &rule_set, &config.override_rule_set]);
         }
         let stated = annotations::property(&submitted[0], VERSION).and_then(|it| it.parse().ok());
         let version = version.or(stated.filter(|it| *it > 0));
-        Ok(Candidate { definition, submitted, amends, parsed, normalize, id, version })
+        Ok(Candidate {
+            definition,
+            submitted,
+            must_be_latest,
+            wants_tags,
+            is_descriptor,
+            parsed,
+            normalize,
+            id,
+            version,
+        })
     }
 
     /// The latest version of the subject with the same schema. A request without annotations
@@ -127,13 +161,16 @@ impl<'a> Call<'a> {
             written_out.is_some()
                 && !stored.references.is_empty()
                 && self.shows_imports(subject, stored)
-                && self.state.parse(subject, stored).is_ok_and(|it| it.written_out() == written_out)
+                && self
+                    .state
+                    .parse(subject, stored, self.budget)
+                    .is_ok_and(|it| it.written_out() == written_out)
         };
         let fits = |submitted: &Option<Value>, merged, stored| {
             submitted.is_none() || are_equal(submitted, stored) || are_equal(merged, stored)
         };
         let versions = self.state.versions_of(subject).rev().filter(|it| deleted || !it.deleted);
-        versions.take(if candidate.amends { 1 } else { usize::MAX }).find(|it| {
+        versions.take(if candidate.must_be_latest { 1 } else { usize::MAX }).find(|it| {
             let stored = &it.definition;
             stored.schema_type == wanted.schema_type
                 && candidate.id.is_none_or(|id| id == it.id)
@@ -141,16 +178,33 @@ impl<'a> Call<'a> {
                 && fits(metadata, &wanted.metadata, &stored.metadata)
                 && fits(rule_set, &wanted.rule_set, &stored.rule_set)
                 && (stored == wanted
-                    || self.state.fingerprint(it, *normalize) == fingerprint
+                    || self.state.fingerprint(it, *normalize, self.budget) == fingerprint
                     || is_written_out(stored))
         })
     }
 
     pub fn look_up(&self, subject: &str) -> Result<super::Outcome, ApiError> {
-        let (subject, deleted) = (self.subject(Describe, subject)?, self.flag("deleted"));
-        self.existing(&subject, deleted)?;
-        let candidate = Candidate { id: None, version: None, ..self.candidate(&subject)? };
-        let found = self.equal(&subject, &candidate, deleted).ok_or(ApiError::NoSuchSchema)?;
-        Ok(self.describe(found)?.into())
+        let deleted = self.flag("deleted");
+        self.in_any_context(subject, &|subject| {
+            self.existing(subject, deleted)?;
+            let candidate = Candidate {
+                id: None,
+                version: None,
+                must_be_latest: false,
+                ..self.candidate(subject)?
+            };
+            let found = self.equal(subject, &candidate, deleted).ok_or(ApiError::NoSuchSchema)?;
+            Ok(self.describe_as(found, candidate.is_descriptor)?.into())
+        })
+    }
+
+    /// A client that sends a descriptor gets one. Python's deserializer reads the responses that the
+    /// serializer of the same client has cached, and cannot parse text.
+    pub fn describe_as(&self, version: &Version, descriptor: bool) -> Result<Value, ApiError> {
+        let mut body = self.describe(version)?;
+        if descriptor {
+            body["schema"] = self.parse(&version.subject, &version.definition)?.serialized().into();
+        }
+        Ok(body)
     }
 }

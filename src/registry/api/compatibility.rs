@@ -52,12 +52,14 @@ impl Call<'_> {
             let Some(key) = &config.compatibility_group else { return true };
             property(&it.definition.metadata, key) == property(&new.definition.metadata, key)
         };
-        let live =
-            || self.state.versions_of(subject).rev().filter(|it| !it.deleted).filter(in_group);
+        let live = || self.state.versions_of(subject).rev().filter(|it| !it.deleted);
         let earlier = match only {
             _ if level == Level::None => Vec::new(),
             Some(_) => Vec::from_iter(only.filter(in_group)),
-            None => live().take(if level.is_transitive() { usize::MAX } else { 1 }).collect(),
+            None => live()
+                .filter(in_group)
+                .take(if level.is_transitive() { usize::MAX } else { 1 })
+                .collect(),
         };
         let mut reasons = Vec::new();
         for Version { version, definition, .. } in earlier {
@@ -69,13 +71,13 @@ impl Call<'_> {
                 }
             };
             if level.is_backward() {
-                let found = new.parsed.incompatibilities(&old).into_iter();
+                let found = new.parsed.incompatibilities_within(&old, self.budget).into_iter();
                 reasons.extend(
                     found.map(|it| format!("the new schema cannot read version {version}: {it}")),
                 );
             }
             if level.is_forward() {
-                let found = old.incompatibilities(&new.parsed).into_iter();
+                let found = old.incompatibilities_within(&new.parsed, self.budget).into_iter();
                 reasons.extend(
                     found.map(|it| format!("version {version} cannot read the new schema: {it}")),
                 );

@@ -127,6 +127,9 @@ fn config_of(mut members: Map<String, Value>) -> Result<Config, ApiError> {
     if !annotations.into_iter().flatten().all(Value::is_object) {
         return Err(invalid("metadata and rule sets must be objects".to_owned()));
     }
+    if annotations.into_iter().flatten().any(crate::annotations::is_too_large) {
+        return Err(ApiError::LargeAnnotations);
+    }
     match config.unsupported.keys().next() {
         Some(key) => Err(invalid(format!("{key} is not supported"))),
         None if config == Config::default() => Err(invalid("it has no setting".to_owned())),

@@ -8,6 +8,7 @@ use super::{ApiError, Outcome};
 use crate::records::Change;
 use crate::state::Version;
 use klog_auth::Operation::{AlterConfigs, Delete};
+use klog_base::Order as _;
 
 impl Call<'_> {
     pub fn delete_version(&self, subject: &str, at: &str) -> Result<Outcome, ApiError> {
@@ -19,7 +20,7 @@ impl Call<'_> {
         let mut changes = match (is_permanent, found.deleted) {
             (false, true) => return Err(ApiError::VersionSoftDeleted { version }),
             (true, false) => return Err(ApiError::VersionNotSoftDeleted { version }),
-            (false, false) => vec![found.to_change(true)],
+            (false, false) => self.soft_delete(found),
             (true, true) => self.tombstones(&[found]),
         };
         self.require_unreferenced(&[found], is_permanent)?;
@@ -85,6 +86,20 @@ impl Call<'_> {
             }
         }
         Ok(())
+    }
+
+    /// If an inherited id has two schemas, the earlier record owns it. The later ones are written
+    /// again, so that compaction keeps this order.
+    fn soft_delete(&self, version: &Version) -> Vec<Change> {
+        let is_later =
+            |it: &&Version| it.context() == version.context() && it.sequence > version.sequence;
+        let mut later = Vec::from_iter(self.state.with_id(version.id).filter(is_later));
+        later.retain(|it| it.definition != version.definition);
+        later.order_by_key(|it| it.sequence);
+        [version.to_change(true)]
+            .into_iter()
+            .chain(later.iter().map(|it| it.to_change(it.deleted)))
+            .collect()
     }
 
     fn tombstones(&self, versions: &[&Version]) -> Vec<Change> {

@@ -51,6 +51,14 @@ pub enum ApiError {
     MissingReference { subject: String, version: i32 },
     #[error("the request has no valid schema: {0}")]
     InvalidDefinition(String),
+    #[error(
+        "the request takes too many steps; delete old versions, or use a level that is not transitive"
+    )]
+    TooCostly,
+    #[error("klog does not edit or propagate the tags in a schema; write them into its text")]
+    TagEdit,
+    #[error("the metadata or the rule set would take more than 1 MiB of memory")]
+    LargeAnnotations,
     #[error("version {given} is not the next version of the subject, {next}")]
     NotNextVersion { given: i32, next: i32 },
     #[error("a version is a number from 1 to 2147483647, or \"latest\"")]
@@ -118,9 +126,13 @@ impl ApiError {
             E::NoOwnConfig { .. } => 40408,
             E::NoOwnMode { .. } => 40409,
             E::Incompatible { .. } => 40901,
-            E::InvalidSchema(InvalidSchema::TooLarge) | E::RecordTooLarge => 42209,
+            E::InvalidSchema(InvalidSchema::TooLarge) | E::RecordTooLarge | E::LargeAnnotations => {
+                42209
+            }
             E::InvalidSchema(_)
             | E::MissingReference { .. }
+            | E::TooCostly
+            | E::TagEdit
             | E::InvalidDefinition(_)
             | E::NotNextVersion { .. } => 42201,
             E::InvalidVersion => 42202,

@@ -21,6 +21,7 @@ pub use self::error::ApiError;
 use self::call::{Call, decoded};
 use super::State;
 use super::records::Change;
+use klog_schema::StepBudget;
 
 /// An HTTP request.
 #[derive(Clone, Debug, Default)]
@@ -82,16 +83,39 @@ fn split_context<'a>(segments: &'a [&'a str]) -> (Option<String>, &'a [&'a str])
     }
 }
 
-/// The table of what is served.
-///
 /// # Errors
 /// See [`ApiError`].
 pub fn answer(state: &State, request: &Request, rights: &dyn Rights) -> Result<Outcome, ApiError> {
+    answer_within(state, request, rights, &StepBudget::default())
+}
+
+/// As [`answer`], with a budget that the caller can cancel.
+///
+/// # Errors
+/// See [`ApiError`].
+pub fn answer_within(
+    state: &State,
+    request: &Request,
+    rights: &dyn Rights,
+    budget: &StepBudget,
+) -> Result<Outcome, ApiError> {
+    let outcome = route(state, request, rights, budget);
+    // A search that has ended early proves nothing.
+    if budget.left() == 0 { Err(ApiError::TooCostly) } else { outcome }
+}
+
+/// The table of what is served.
+fn route(
+    state: &State,
+    request: &Request,
+    rights: &dyn Rights,
+    budget: &StepBudget,
+) -> Result<Outcome, ApiError> {
     let segments = request.path.split('/').filter(|segment| !segment.is_empty());
     let segments: Vec<String> = segments.map(decoded).collect::<Result<_, _>>()?;
     let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
     let (context, segments) = split_context(&segments);
-    let call = Call::new(state, request, rights, context)?;
+    let call = Call::new(state, request, rights, budget, context)?;
     let method = if request.method == "HEAD" { "GET" } else { request.method.as_str() };
     match (method, segments) {
         ("GET" | "POST", []) => Ok(json!({}).into()),

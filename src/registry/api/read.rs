@@ -1,6 +1,6 @@
 //! Reads subjects, versions and ids. A client sees the subjects whose topics it may describe.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -59,8 +59,19 @@ impl<'a> Call<'a> {
             self.parameter("ruleType")
                 .is_none_or(|kind| kind.is_empty() || rules.any(|rule| rule["type"] == kind))
         };
-        let shown =
-            self.paged(groups.filter_map(<[_]>::last).filter(has_rule)).map(|it| self.describe(it));
+        let mut aliases: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for name in self.state.configured().take_while(|_| self.flag("aliases")) {
+            if let Some(meant) = self.alias_of(name) {
+                aliases.entry(meant).or_default().push(name);
+            }
+        }
+        let shown = self.paged(groups.filter_map(<[_]>::last).filter(has_rule)).map(|it| {
+            let mut body = self.describe(it)?;
+            if let Some(names) = aliases.get(&*it.subject) {
+                body["aliases"] = json!(names);
+            }
+            Ok::<_, ApiError>(body)
+        });
         Ok(shown.collect::<Result<Value, _>>()?.into())
     }
 
@@ -160,7 +171,7 @@ impl<'a> Call<'a> {
     }
 
     fn named(&self, subject: &str, at: &str) -> Result<&'a Version, ApiError> {
-        self.find(&self.subject(Describe, subject)?, at, self.flag("deleted"))
+        self.in_any_context(subject, &|subject| self.find(subject, at, self.flag("deleted")))
     }
 
     pub fn version(&self, subject: &str, at: &str) -> Answer {

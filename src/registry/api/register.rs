@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::call::Call;
 use super::candidate::Candidate;
 use super::{ApiError, Outcome};
-use crate::annotations::{VERSION, property};
+use crate::annotations::{VERSION, is_too_large, property};
 use crate::records::{Change, VersionValue};
 use crate::state::Version;
 use crate::words::Words;
@@ -20,8 +20,9 @@ impl Call<'_> {
         // The answer and the reasons show earlier versions, and an ACL can deny only Describe.
         self.require(Describe, Some(&subject))?;
         let mut candidate = self.candidate(&subject)?;
+        let is_descriptor = candidate.is_descriptor;
         if let Some(known) = self.equal(&subject, &candidate, false) {
-            return Ok(self.registered(known)?.into());
+            return Ok(self.registered(known, is_descriptor)?.into());
         }
         match (self.require_writable(Some(&subject))?, candidate.id) {
             (mode @ Mode::Import, None) => {
@@ -31,6 +32,12 @@ impl Call<'_> {
             (Mode::Import, Some(_)) => self.require(AlterConfigs, None)?,
             (mode, Some(_)) => {
                 return Err(ApiError::WrongMode { mode, action: "a registration with an id" });
+            }
+            (_, None) if candidate.wants_tags => return Err(ApiError::TagEdit),
+            // Forcing has the effect of the level NONE, and so needs the right to set that.
+            (_, None) if self.flag("force") => {
+                self.require(AlterConfigs, Some(&subject))?;
+                self.check_new(&subject, &candidate)?;
             }
             (_, None) => {
                 self.check_new(&subject, &candidate)?;
@@ -56,12 +63,17 @@ impl Call<'_> {
             .state
             .version(&subject, version)
             .map(|_| Change::HighestId(self.state.highest_id()));
-        Ok(Outcome::new(self.registered(stored)?, highest.into_iter().chain([change]).collect()))
+        Ok(Outcome::new(
+            self.registered(stored, is_descriptor)?,
+            highest.into_iter().chain([change]).collect(),
+        ))
     }
 
-    fn registered(&self, version: &Version) -> Result<Value, ApiError> {
-        match self.request.accepts_new_fields {
-            true => self.describe(version),
+    fn registered(&self, version: &Version, descriptor: bool) -> Result<Value, ApiError> {
+        // A serializer learns from the response which rules the version has inherited.
+        let Definition { metadata, rule_set, .. } = &version.definition;
+        match self.request.accepts_new_fields || metadata.is_some() || rule_set.is_some() {
+            true => self.describe_as(version, descriptor),
             false => Ok(json!({ "id": version.id })),
         }
     }
@@ -69,6 +81,9 @@ impl Call<'_> {
     fn check_storable(&self, subject: &str, definition: &Definition) -> Result<(), ApiError> {
         if definition.schema.len() > MAX_SCHEMA_BYTES {
             return Err(InvalidSchema::TooLarge.into());
+        }
+        if definition.metadata.iter().chain(&definition.rule_set).any(is_too_large) {
+            return Err(ApiError::LargeAnnotations);
         }
         // An import also brings the versions that soft-deleted ones refer to.
         let is_import = self.state.mode(Some(subject)) == Mode::Import;
@@ -91,7 +106,7 @@ impl Call<'_> {
         let is_same = |it: &Version| {
             it.definition == definition
                 || (it.definition.has_annotations_of(&definition)
-                    && self.state.fingerprint(it, normalize) == fingerprint)
+                    && self.state.fingerprint(it, normalize, self.budget) == fingerprint)
         };
         let owner = |id| {
             self.state.with_id(id).filter(|it| it.context() == context).min_by_key(|it| it.sequence)

@@ -3,7 +3,7 @@
 
 use serde::Deserialize;
 
-use super::{RegistryClient, Result, escaped};
+use super::{Registered, RegistryClient, Result, VersionChoice, escaped};
 use crate::{Definition, context_of};
 use klog_schema::Schema;
 use klog_schema::framing::SchemaId;
@@ -12,6 +12,12 @@ use klog_schema::framing::SchemaId;
 struct ContextId {
     context: String,
     id: i32,
+}
+
+#[derive(Deserialize)]
+struct Place {
+    subject: String,
+    version: i32,
 }
 
 /// `None` also if the registry lacks the path.
@@ -48,6 +54,22 @@ impl RegistryClient {
             SchemaId::Guid(_) => self.context_of_guid(id, subject).await?,
         };
         self.parse(owner.as_deref().unwrap_or(subject), &definition).await
+    }
+
+    /// The version of a subject that has an id, also a soft-deleted one.
+    pub async fn version_with_id(&self, id: SchemaId, subject: &str) -> Result<Option<Registered>> {
+        let number = match id {
+            SchemaId::Number(number) => number,
+            SchemaId::Guid(_) => {
+                let Some(definition) = found(self.definition(id).await)? else { return Ok(None) };
+                return self.look_up(subject, &definition, false).await;
+            }
+        };
+        let path =
+            format!("/schemas/ids/{number}/versions?deleted=true&subject={}", escaped(subject));
+        let places: Vec<Place> = found(self.http.get(&path).await)?.unwrap_or_default();
+        let Some(place) = places.iter().find(|it| it.subject == subject) else { return Ok(None) };
+        self.version(subject, VersionChoice::Number(place.version), true).await.map(Some)
     }
 
     /// Empty with a registry that lacks this list, and so has no contexts.

@@ -110,6 +110,16 @@ impl RegistryClient {
         at: VersionChoice,
         deleted: bool,
     ) -> Result<Registered> {
+        let found = self.version_in_any_context(subject, at, deleted).await?;
+        self.require_own(subject, &found).await.map(|()| found)
+    }
+
+    async fn version_in_any_context(
+        &self,
+        subject: &str,
+        at: VersionChoice,
+        deleted: bool,
+    ) -> Result<Registered> {
         let subject = escaped(subject);
         self.http.get(&format!("/subjects/{subject}/versions/{at}?deleted={deleted}")).await
     }
@@ -133,8 +143,9 @@ impl RegistryClient {
                 Ok(imports) => return Ok(imports),
                 Err(Unresolved::Invalid(invalid)) => return Err(invalid.into()),
                 Err(Unresolved::Missing { subject, version }) => {
-                    let found =
-                        self.version(&subject, VersionChoice::Number(version), true).await?;
+                    let found = self
+                        .version_in_any_context(&subject, VersionChoice::Number(version), true)
+                        .await?;
                     fetched.insert((subject, version), found.definition);
                 }
             }
@@ -155,7 +166,28 @@ impl RegistryClient {
         normalize: bool,
     ) -> Result<Option<Registered>> {
         let path = format!("/subjects/{}?normalize={normalize}", escaped(subject));
-        optional(self.http.call(Method::POST, &path, Some(json!(it))).await)
+        let found = optional(self.http.call(Method::POST, &path, Some(json!(it))).await)?;
+        let Some(found) = found else { return Ok(None) };
+        optional(self.require_own(subject, &found).await.map(|()| found))
+    }
+
+    /// Whether the subject in a response is the requested one, and not the target of an alias.
+    pub fn is_same_subject(&self, requested: &str, answered: &str) -> bool {
+        let context =
+            self.url().split_once("/contexts/").map_or("", |it| it.1.trim_matches(['/', ':', '.']));
+        requested == answered
+            || ["", &format!(":.{context}:")]
+                .iter()
+                .any(|it| crate::qualified(it, requested) == answered)
+    }
+
+    /// A registry may answer for a missing subject with that of another context, but lists no
+    /// versions for it.
+    async fn require_own(&self, subject: &str, found: &Registered) -> Result<()> {
+        match context_of(&found.subject) == context_of(subject) {
+            true => Ok(()),
+            false => self.versions(subject, true).await.map(drop),
+        }
     }
 
     /// Returns the id. `imported` are the id and the version for a subject in the mode IMPORT.

@@ -93,7 +93,9 @@ impl RegistryClient {
             }
         }
         for it in state.all() {
-            if let Err(error) = state.parse(&it.subject, &it.definition) {
+            if let Err(error) =
+                state.parse(&it.subject, &it.definition, &klog_schema::StepBudget::default())
+            {
                 report.add(Some(&it.subject), Some(it.version), ApiError::from(error).to_string());
             }
         }

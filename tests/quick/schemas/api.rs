@@ -2,8 +2,9 @@
 
 use klog::auth::Operation;
 use klog::registry::State;
-use klog::registry::api::{Body, Request, Resource, Rights, answer};
+use klog::registry::api::{Body, Request, Resource, Rights, answer, answer_within};
 use klog::registry::records::Change;
+use klog::schema::StepBudget;
 use serde_json::{Value, json};
 
 #[derive(Clone, Default)]
@@ -165,4 +166,68 @@ fn avro_with_its_references_written_out_is_found() {
     let references = json!([{ "name": "F", "subject": "f", "version": 1 }]);
     it.register("a", with(avro(["F"]), "references", references));
     assert_eq!(it.send("POST /subjects/a", avro([fixed]))["id"], 2);
+}
+
+#[test]
+fn force_skips_the_check_and_version_minus_one_rolls_back() {
+    let mut it = Api::default();
+    it.register("a", avro("int"));
+    let mut force = |body| it.send("POST /subjects/a/versions?force=true", body);
+    assert_eq!(force(avro("string"))["version"], 2);
+    assert_eq!(force(avro("int"))["version"], 1);
+    let third = force(with(avro("int"), "version", -1));
+    assert_eq!(
+        (&third["id"], &third["metadata"]["properties"]["confluent:version"]),
+        (&json!(3), &json!("3"))
+    );
+    assert_eq!(force(with(avro("int"), "version", -1)), third);
+}
+
+#[test]
+fn plain_name_is_found_in_another_context() {
+    let mut it = Api::default();
+    it.register(":.east:a", avro("int"));
+    it.register(":.west:a", avro("long"));
+    it.send("PUT /config/b", json!({ "alias": ":.east:a" }));
+    assert_eq!(it.get("/schemas?aliases=true")[0]["aliases"], json!(["b"]));
+    assert_eq!(it.get("/subjects/a/versions/1")["subject"], ":.east:a");
+    assert_eq!(it.send("POST /subjects/a", avro("long"))["subject"], ":.west:a");
+    assert_eq!(it.get("/subjects/:.:a/versions/1")["error_code"], 40401);
+    assert_eq!(it.send("DELETE /subjects/a", Value::Null)["error_code"], 40401);
+}
+
+#[test]
+fn spent_budget_gives_an_error_and_never_a_second_version() {
+    let mut it = Api::default();
+    it.register("a", avro("int"));
+    it.send("PUT /config", json!({ "compatibility": "NONE" }));
+    let request = Request {
+        method: "POST".into(),
+        path: "/subjects/a/versions".into(),
+        body: avro(json!({ "type": "int" })).to_string().into(),
+        ..Request::default()
+    };
+    let changes = |steps| {
+        answer_within(&it.state, &request, &it, &StepBudget::new(steps))
+            .map(|it| it.changes.len())
+            .ok()
+    };
+    assert_eq!([0, 1, 2, 3].map(changes), [None, None, None, Some(0)]);
+}
+
+#[test]
+fn annotations_have_a_limit() {
+    for (count, code) in [(100, None), (5000, Some(42209)), (50_000, Some(413))] {
+        let body = with(avro("int"), "metadata", json!({ "x": vec![json!({ "": 0 }); count] }));
+        assert_eq!(Api::default().register("a", body)["error_code"].as_u64(), code);
+    }
+}
+
+#[test]
+fn normalized_text_has_the_message_indexes_of_java() {
+    let text = "syntax = 'proto3'; message A { repeated MEntry m = 1;
+        message MEntry { option map_entry = true; string key = 1; string value = 2; } message B {} }";
+    let body = json!({ "schemaType": "PROTOBUF", "schema": text });
+    let stored = Api::default().send("POST /subjects/a/versions?normalize=true", body);
+    assert!(!stored["schema"].as_str().expect("a text").contains("MEntry"));
 }

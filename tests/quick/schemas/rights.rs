@@ -40,6 +40,7 @@ fn registry(secret: &str, id: i32) -> Api {
     it.inherit(&named, with(referring(json!(["R"]), "R", "open"), "id", id));
     it.inherit(&format!(":.{secret}:secret"), with(avro("long"), "id", id + 2));
     it.inherit(":.east:open", with(avro("long"), "id", 9));
+    it.inherit(&format!(":.{named}:new"), with(avro("int"), "id", 3));
     it.send("PUT /config/alias", json!({ "alias": "secret" }));
     it.send(&format!("PUT /config/{named}"), json!({ "alias": "open" }));
     it.send(&format!("PUT /mode/:.{secret}:"), json!({ "mode": "READWRITE" }));
@@ -64,6 +65,9 @@ fn responses_do_not_depend_on_hidden_subjects() {
         "latestOnly=true",
         "defaultToGlobal=true",
         "format=serialized",
+        "format=resolved",
+        "aliases=true",
+        "force=true",
         "normalize=true",
         "fetchMaxId=true",
     ];
