@@ -23,7 +23,7 @@ pub use manifest::{Manifest, ValueParsers};
 pub use plan::Plan;
 pub use requests::{Requests, Work, batches, compare, until_visible, validate};
 pub use risk::loss;
-pub use state::Unreadable;
+pub use state::{Unreadable, registry_topics};
 pub use step::{Line, Step, Verb};
 pub use yaml::{Place, Problem, UnmanagedConfig};
 

@@ -128,14 +128,12 @@ impl State {
             all
         });
         let cluster = cluster?;
-        let brokers = cluster.brokers.iter().map(|it| ConfigResource::Broker(Some(it.id)));
-        let mut registry_topics = Vec::new();
-        for entries in settings::configs(admin, brokers).await.into_values().flatten() {
-            let named = entries.into_iter().find(|it| it.name == "klog.schema.registry.topic");
-            registry_topics.extend(named.and_then(|it| it.value));
-        }
         Ok(State {
-            registry_topics,
+            registry_topics: registry_topics(
+                admin,
+                cluster.brokers.iter().map(|it| it.id).collect(),
+            )
+            .await,
             brokers: cluster.brokers.len(),
             cluster_id: cluster.cluster_id,
             configs: entries.map(|it| Values::of(it, ConfigSource::DynamicDefaultBroker)),
@@ -144,6 +142,13 @@ impl State {
             quotas,
         })
     }
+}
+
+/// The topics that these brokers name for their schema registry, if they show their configs.
+pub async fn registry_topics(admin: &Admin, brokers: Vec<i32>) -> Vec<String> {
+    let brokers = brokers.into_iter().map(|id| ConfigResource::Broker(Some(id)));
+    let entries = settings::configs(admin, brokers).await.into_values().flatten().flatten();
+    entries.filter(|it| it.name == "klog.schema.registry.topic").filter_map(|it| it.value).collect()
 }
 
 fn section<T>(

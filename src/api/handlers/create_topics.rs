@@ -13,7 +13,7 @@ use super::common::mutation_quota::MutationQuota;
 use crate::authorization::{
     Access, Checked, Guarded, check_creation, keep_first, repeated, take_refused, unless_repeated,
 };
-use crate::table::{CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
+use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_config::{RESTORE_FROM, TopicConfig};
@@ -47,6 +47,11 @@ pub(super) async fn for_client(mut call: Call<CreateTopicsRequest>) -> CreateTop
     let mut response = respond(call).await;
     response.topics.extend(refused.into_iter().flatten());
     response
+}
+
+/// Whether the guard lets a client create a topic with this name.
+pub fn may_create(access: &Access, name: &str) -> bool {
+    access.permits(CREATE_ANY_TOPIC, CLUSTER_NAME) || access.permits(CREATE_TOPIC, name)
 }
 
 /// Creates the topics of a request whose rights are checked.

@@ -109,8 +109,10 @@ fn topics_to_create(
     if !node.config.auto_create_topics || (version >= 4 && !request.allow_auto_topic_creation) {
         return Vec::new();
     }
+    let holds_state =
+        |name: &TopicName| name.holds_state() || name.as_str() == node.config.registry_topic;
     let is_reserved =
-        |name: &TopicName| name.is_internal() || name.holds_state() && node.is_in_trash(name);
+        |name: &TopicName| name.is_internal() || holds_state(name) && node.is_in_trash(name);
     let by_name = request.topics.iter().flatten().filter(|topic| topic.topic_id.is_zero());
     by_name
         .filter_map(|topic| topic.name.clone())

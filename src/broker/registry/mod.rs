@@ -14,6 +14,7 @@ use rustls::ServerConfig;
 use self::login::Logins;
 use self::store::SchemasTopic;
 use super::start_error::StartError;
+use klog_api::handlers::create_topics::may_create;
 use klog_auth::{CLUSTER_NAME, Operation, Principal, ResourceType};
 use klog_config::{BrokerConfig, Topology};
 use klog_http::{Api, ApiRequest, BodyError, Page, Server};
@@ -108,17 +109,21 @@ impl Service {
         request.counted(make).await.ok_or(ApiError::Overloaded)
     }
 
-    /// Only a request that passes the ACLs, of a client with some right, creates the topic.
+    /// Only a client that CreateTopics would allow, or one with a permitted change to store, creates
+    /// the topic. The client chooses neither its name nor its configs.
     async fn ask(&self, asked: Request, acls: Arc<Acls>, user: &str) -> Result<Body, ApiError> {
-        if let Some(access) =
-            acls.0.as_ref().filter(|it| it.image.topic(&self.node.config.registry_topic).is_none())
+        let topic = &self.node.config.registry_topic;
+        if acls
+            .0
+            .as_ref()
+            .is_some_and(|it| it.image.topic(topic).is_none() && !may_create(it, topic))
         {
-            let has_rights = [ResourceType::Topic, ResourceType::Cluster]
-                .into_iter()
-                .any(|it| access.has_grants(it));
-            let outcome = self.registry.preview(asked.clone(), acls.clone(), user).await;
-            if !has_rights || matches!(outcome, Err(ApiError::Forbidden { .. })) {
-                return outcome.map(|outcome| outcome.body);
+            match self.registry.preview(asked.clone(), acls.clone(), user).await {
+                Ok(outcome) if !outcome.changes.is_empty() => {}
+                Err(error @ ApiError::Forbidden { .. }) => return Err(error),
+                // The schemas in the trash are unknown, not absent.
+                _ if self.node.is_in_trash(topic) => {}
+                outcome => return outcome.map(|outcome| outcome.body),
             }
         }
         self.registry.answer(asked, acls, user).await

@@ -97,6 +97,9 @@ impl SharePartition {
             return Err(format!("{name} does not begin with {}", config.dead_letter_prefix));
         }
         if image.topic(name).is_none() && config.creates_dead_letter_topics {
+            if image.trash().any(|it| it.name() == name && !it.is_restored()) {
+                return Err(format!("topic {name} was deleted; undelete it, or create it again"));
+            }
             let topic = NewTopic {
                 name: name.to_owned(),
                 partitions: config.num_partitions,

@@ -70,9 +70,10 @@ fn stalled_connections_hold_only_their_users_part() {
 fn topic_is_not_created_without_rights_or_over_the_trash() {
     let (node, at) = start();
     assert_eq!(register(&at, "eve", 1), 403);
+    node.klog("admin", "acls create --allow User:eve --do write --on topic:news").text();
     assert_eq!(status(&send(&at, &head("eve", "GET /subjects", 0))), 200);
     assert!(!node.klog("admin", "topics describe _schemas").ok);
-    assert_eq!(register(&at, "admin", 1), 200);
+    assert_eq!(register(&at, "eve", 1), 200);
     let topic_names = vec!["_schemas".into()];
     node.client("admin").call(
         5,

@@ -37,6 +37,11 @@ pub async fn resolve(
             NameOrPattern::Name(name) => vec![name.clone()],
             NameOrPattern::Pattern(TopicPattern { text, whole_name }) => {
                 let all = admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name);
+                let brokers = admin.describe_cluster().await.map_err(explain)?.brokers;
+                let registries =
+                    klog_apply::registry_topics(admin, brokers.iter().map(|it| it.id).collect())
+                        .await;
+                let all = all.filter(|it| !registries.iter().any(|topic| topic == it.as_str()));
                 let found =
                     Vec::from_iter(all.filter(|it| whole_name.is_match(it) && !it.holds_state()));
                 if found.is_empty() && !may_miss {
