@@ -1,7 +1,6 @@
-//! Decodes the keys and values of records to JSON, by the ids in them or with schemas from files.
+//! Decodes the keys and values of records to JSON, by the ids in them or with given schemas.
 
 use std::collections::{BTreeMap, HashMap};
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
@@ -9,7 +8,7 @@ use klog_registry::client::RegistryClient;
 use klog_schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
 use klog_schema::{Format, Mismatch, Schema};
 
-use super::{NamedSource, SchemaFile, no_registry};
+use super::{FileOrSubject, NamedSource, SchemaFile, no_registry};
 use crate::exit::{advise, usage};
 use crate::output::{count, message};
 use klog_base::printable_message;
@@ -38,19 +37,21 @@ pub struct DecodeArgs {
     #[arg(long, requires = "decode", conflicts_with = "key_schema")]
     pub raw_keys: bool,
 
-    /// Decode values with the schema in a file, without a registry
+    /// Decode values with the schema of a file or a subject
     ///
-    /// An .avsc, .proto or .json file. The records may have Confluent's framing or none.
-    #[arg(long, value_name = "FILE")]
-    pub schema: Option<PathBuf>,
+    /// SOURCE is an .avsc, .proto or .json file, which needs no registry, or SUBJECT[:VERSION]. The
+    /// records may have Confluent's framing or none. With a subject, a record that names another
+    /// schema is decoded with that one.
+    #[arg(long, value_name = "SOURCE", value_parser = FileOrSubject::parse)]
+    pub schema: Option<FileOrSubject>,
 
     /// The Protobuf message of --schema [default: the framed or first one]
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub message: Option<String>,
 
-    /// Decode keys with the schema in a file
-    #[arg(long, value_name = "FILE")]
-    pub key_schema: Option<PathBuf>,
+    /// Decode keys with the schema of a file or a subject
+    #[arg(long, value_name = "SOURCE", value_parser = FileOrSubject::parse)]
+    pub key_schema: Option<FileOrSubject>,
 
     /// The Protobuf message of --key-schema
     #[arg(long, value_name = "NAME", requires = "key_schema")]
@@ -78,7 +79,11 @@ struct Side {
     name: &'static str,
     header: &'static str,
     /// With the message that an option has chosen.
-    file: Option<(Schema, Option<Vec<usize>>)>,
+    given: Option<(Schema, Option<Vec<usize>>)>,
+    /// Whether the id in a record selects its schema.
+    follows_ids: bool,
+    /// The origin of `given`.
+    origin: Origin,
     json: Vec<u8>,
     /// The name of the Protobuf message in `json`.
     message: Option<String>,
@@ -93,7 +98,6 @@ struct Frame<'a> {
 }
 
 pub struct Decoder {
-    /// `None` without --decode.
     registry: Option<RegistryClient>,
     /// By topic, because contexts may use the same id for different schemas.
     schemas: BTreeMap<String, HashMap<SchemaId, Schema>>,
@@ -130,29 +134,47 @@ impl Decoder {
         if args.decode && registry.is_none() {
             return Err(no_registry("--decode"));
         }
-        if !args.reference.is_empty() && args.schema.is_none() && args.key_schema.is_none() {
-            return Err(usage("--reference needs --schema or --key-schema"));
+        let is_file = |it: &Option<_>| matches!(it, Some(FileOrSubject::File(_)));
+        if !args.reference.is_empty() && !is_file(&args.schema) && !is_file(&args.key_schema) {
+            return Err(usage("--reference needs --schema or --key-schema with a file"));
         }
-        let side = async |name, header, path: &Option<PathBuf>, message: &Option<String>| {
-            let mut side = Side { name, header, file: None, json: Vec::new(), message: None };
-            if let Some(path) = path {
-                if !path.exists() {
-                    let error = anyhow!("the schema file {} does not exist", path.display());
-                    return Err(advise(error, "--decode takes the schemas from a registry"));
-                }
-                let schema =
-                    SchemaFile::load(path, None, &args.reference, registry.as_ref()).await?.schema;
+        let side =
+            async |name, header, source: &Option<FileOrSubject>, message: &Option<String>| {
+                let follows_ids = !is_file(source) && (args.decode || source.is_some());
+                let mut side = Side {
+                    name,
+                    header,
+                    origin: Origin::File,
+                    given: None,
+                    follows_ids,
+                    json: Vec::new(),
+                    message: None,
+                };
+                let (schema, label) = match source {
+                    None => return Ok(side),
+                    Some(FileOrSubject::Subject(named)) => {
+                        let (schema, found) = named.load(registry.as_ref()).await?;
+                        side.origin = Origin::Registry(SchemaId::Number(found.id));
+                        (schema, named.to_string())
+                    }
+                    Some(FileOrSubject::File(path)) if !path.exists() => {
+                        let error = anyhow!("the schema file {} does not exist", path.display());
+                        return Err(advise(error, "--decode takes the schemas from a registry"));
+                    }
+                    Some(FileOrSubject::File(path)) => {
+                        let file = SchemaFile::load(path, None, &args.reference, registry.as_ref());
+                        (file.await?.schema, path.display().to_string())
+                    }
+                };
                 let chosen = schema.message_path(message.as_deref());
-                let chosen = chosen
-                    .with_context(|| format!("cannot choose a message of {}", path.display()))?;
-                side.file = Some((schema, message.is_some().then_some(chosen)));
-            }
-            anyhow::Ok(side)
-        };
+                let chosen =
+                    chosen.with_context(|| format!("cannot choose a message of {label}"))?;
+                Ok(Side { given: Some((schema, message.is_some().then_some(chosen))), ..side })
+            };
         let key = side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?;
         let value = side("value", VALUE_HEADER, &args.schema, &args.message).await?;
         Ok(Decoder {
-            registry: registry.filter(|_| args.decode),
+            registry,
             schemas: BTreeMap::new(),
             failures: HashMap::new(),
             outage: None,
@@ -170,7 +192,7 @@ impl Decoder {
     /// The next schema that [`Self::fetch`] must get before the record is decoded.
     pub fn missing(&self, record: &RecordView<'_>) -> Option<SchemaId> {
         self.registry.as_ref()?;
-        let sides = self.sides.iter().zip(self.parts(record)).filter(|(it, _)| it.file.is_none());
+        let sides = self.sides.iter().zip(self.parts(record)).filter(|(it, _)| it.follows_ids);
         let mut ids =
             sides.filter_map(|(side, bytes)| Some(frame(record, side.header, bytes?)?.id));
         let has_failed =
@@ -219,7 +241,7 @@ impl Decoder {
             let Some(bytes) = bytes else { continue };
             let frame = frame(record, self.sides[at].header, bytes);
             let may_be_plain = at == 0
-                && self.sides[at].file.is_none()
+                && self.sides[at].given.is_none()
                 && self.outage.is_none()
                 && NUMERIC_KEY_BYTES.contains(&bytes.len())
                 && frame.as_ref().is_some_and(|it| !it.is_in_header);
@@ -251,37 +273,49 @@ impl Decoder {
         bytes: &[u8],
         frame: Option<Frame>,
     ) -> Result<Option<Origin>, String> {
-        let Side { file, json, header, message: name, .. } = &mut self.sides[at];
-        if let Some((schema, message)) = file {
-            let framed =
-                frame.map(|frame| decode_framed(schema, message.as_deref(), &frame, bytes, json));
+        let Side { given, origin, follows_ids, json, header, message: name, .. } =
+            &mut self.sides[at];
+        let framed = match (frame, &*given) {
+            (Some(frame), _) if *follows_ids => {
+                let id = frame.id;
+                Some(match self.schemas.get(topic).and_then(|it| it.get(&id)) {
+                    Some(schema) => decode_framed(schema, None, &frame, bytes, json)
+                        .map(|name| (name, Origin::Registry(id)))
+                        .map_err(|it| format!("with schema {id}: {it}")),
+                    None => {
+                        let cause =
+                            self.failures.get(&id).map_or("it was not fetched", |(cause, _)| cause);
+                        Err(format!("cannot get schema {id}: {cause}"))
+                    }
+                })
+            }
+            (Some(frame), Some((schema, message))) => {
+                let decoded = decode_framed(schema, message.as_deref(), &frame, bytes, json);
+                Some(decoded.map(|name| (name, *origin)).map_err(|it| it.to_string()))
+            }
+            _ => None,
+        };
+        let decoded = match (framed, given) {
             // Avro without framing may begin like an id.
-            *name = match framed {
-                Some(Ok(name)) => name,
-                failed => decode_message(schema, message.as_deref().unwrap_or(&[0]), bytes, json)
-                    .or_else(|mismatch| failed.unwrap_or(Err(mismatch)))
-                    .map_err(|it| it.to_string())?,
-            };
-            return Ok(Some(Origin::File));
-        }
-        let Some(frame) = frame.filter(|_| self.registry.is_some()) else {
+            (failed @ (None | Some(Err(_))), Some((schema, message))) => {
+                let plain = decode_message(schema, message.as_deref().unwrap_or(&[0]), bytes, json);
+                let plain = plain.map(|name| (name, *origin));
+                Some(plain.or_else(|mismatch| failed.unwrap_or(Err(mismatch.to_string()))))
+            }
+            (framed, _) => framed,
+        };
+        let Some((message, origin)) = decoded.transpose()? else {
             // Keys are often plain text or numbers beside values with a schema.
             let is_binary = || bytes.first() == Some(&0) || str::from_utf8(bytes).is_err();
-            return match self.registry.is_some() && *header == VALUE_HEADER && is_binary() {
+            return match *follows_ids && *header == VALUE_HEADER && is_binary() {
                 true => {
                     Err("it does not begin with a schema id; --schema FILE needs none".to_owned())
                 }
                 false => Ok(None),
             };
         };
-        let id = frame.id;
-        let Some(schema) = self.schemas.get(topic).and_then(|it| it.get(&id)) else {
-            let cause = self.failures.get(&id).map_or("it was not fetched", |(cause, _)| cause);
-            return Err(format!("cannot get schema {id}: {cause}"));
-        };
-        let decoded = decode_framed(schema, None, &frame, bytes, json);
-        *name = decoded.map_err(|it| format!("with schema {id}: {it}"))?;
-        Ok(Some(Origin::Registry(id)))
+        *name = message;
+        Ok(Some(origin))
     }
 
     /// The reason why the registry serves no schemas.

@@ -50,6 +50,25 @@ impl SubjectVersion {
             registry.version(&self.subject, self.version.unwrap_or(VersionChoice::Latest), deleted);
         found.await.map_err(explain).with_context(|| format!("cannot read subject {self}"))
     }
+
+    /// The schema and its version, for an option that takes a file or a subject.
+    pub async fn load(
+        &self,
+        registry: Option<&RegistryClient>,
+    ) -> anyhow::Result<(Schema, Registered)> {
+        let registry =
+            registry.ok_or_else(|| no_registry(&format!("{self} is no file, and a subject")))?;
+        let found =
+            self.fetch(registry, false).await.map_err(|error| match self.is_like_file() {
+                true => error.context(format!("there is no file {self}")),
+                false => error,
+            })?;
+        Ok((registry.parse(&found.subject, &found.definition).await.map_err(explain)?, found))
+    }
+
+    fn is_like_file(&self) -> bool {
+        [".json", ".proto"].iter().any(|it| self.subject.ends_with(it))
+    }
 }
 
 impl fmt::Display for SubjectVersion {
@@ -69,7 +88,7 @@ impl FileOrSubject {
     /// A file wins. Subjects are often named like `.proto` files, but not like these paths.
     pub fn parse(text: &str) -> Result<FileOrSubject, String> {
         let is_path = text.starts_with(['.', '/']) || text.ends_with(".avsc");
-        match is_path || Path::new(text).is_file() {
+        match is_path || Path::new(text).metadata().is_ok_and(|it| !it.is_dir()) {
             true => Ok(FileOrSubject::File(text.into())),
             false => SubjectVersion::parse(text).map(FileOrSubject::Subject),
         }

@@ -2,9 +2,12 @@
 
 use std::process::Command;
 
+use rand::RngExt as _;
+
 use harness::peers::{fetched, source};
 use harness::process::run;
 use harness::registry::RegistryNode;
+use harness::seed::{chance, is_long, rounds};
 use harness::wait::PATIENCE;
 
 const AVRO: &str = concat!(
@@ -48,6 +51,22 @@ fn confluents_python_client_exchanges_records_with_klog() {
     node.shell(r#"echo '{"id":2}' | klog produce avro-header --schema shop.Customer"#);
     let both = node.shell("klog consume avro-header -e -o 1 --decode");
     assert_eq!(both, "{\"id\":1125899906842624}\n{\"id\":2.0,\"city\":\"Oslo\"}\n");
+}
+
+#[test]
+fn random_records_agree_with_confluents_serializers() {
+    let (python, program) =
+        (fetched("schemas/python/bin/python"), source("schemas/random_records.py"));
+    let (client, mut random) =
+        (format!("'{}' '{}'", python.display(), program.display()), chance());
+    for _ in 0..rounds(30, 1) {
+        let seed: u32 = if is_long() { random.random() } else { 1 };
+        RegistryNode::start().shell(&format!(
+            r"{client} write $KLOG_REGISTRY_URL {seed} 60 | klog produce random --input json
+             klog consume random -e --decode --format json | tee decoded | klog produce copy --input json --schema random-value
+             klog consume copy -e --format json | paste -d '\n' decoded - | {client} check $KLOG_REGISTRY_URL {seed} 60"
+        ));
+    }
 }
 
 #[test]

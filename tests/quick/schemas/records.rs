@@ -191,3 +191,35 @@ fn numeric_key_is_no_schema_id() {
          klog consume t -e --decode --raw-keys --select .key_schema"#);
     assert_eq!(keys, "null\n1\nnull\nnull\n");
 }
+
+#[test]
+fn copy_keeps_the_version_of_each_record() {
+    let node = node();
+    node.write("1.proto", "syntax = 'proto3'; message M { int32 price = 1; }");
+    node.write("2.proto", "syntax = 'proto3'; message M { int32 old = 1; int32 price = 2; }");
+    let printed = node.shell(
+        r#"for n in 1 2; do echo '{"price":5}' | klog produce t --schema $n.proto; done
+        for subject in t-value t-value:latest; do
+            klog consume t -e --decode --format json | klog produce copy --input json --schema $subject
+        done
+        echo '{"price":7}' | KLOG_REGISTRY_URL= klog produce copy --schema 2.proto
+        klog consume copy -e --schema t-value --select '[.value_schema, .value.price]'"#,
+    );
+    assert_eq!(printed, "[1,5]\n[2,5]\n[2,5]\n[2,5]\n[2,7]\n");
+}
+
+#[test]
+fn rule_that_encrypts_stops_produce() {
+    let node = node();
+    let rules = serde_json::json!({ "defaultRuleSet": { "domainRules": [{ "name": "r", "type": "ENCRYPT", "mode": "WRITEREAD" }] } });
+    harness::registry::request(&node.address, "PUT /config", &rules).expect("a response");
+    for source in ["order.avsc", "orders-value"] {
+        node.refused(
+            &format!("klog produce orders --schema {source} < orders.jsonl"),
+            1,
+            &["--ignore-rules"],
+        );
+    }
+    node.shell("klog produce orders --schema orders-value --ignore-rules < orders.jsonl");
+    assert_eq!(node.shell("klog consume orders -e --decode"), ORDERS);
+}

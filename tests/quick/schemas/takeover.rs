@@ -1,9 +1,10 @@
 //! Schemas that were stored earlier, or by another registry.
 
+use klog::registry::api::{Request, answer};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use harness::registry::RegistryNode;
+use harness::registry::{RegistryNode, request};
 
 use super::api::{Api, avro, with};
 use super::{ORDER, node};
@@ -56,7 +57,19 @@ fn repeated_id_means_the_first_schema_or_that_of_the_subject() {
     for (subject, schema) in [("z", "int"), ("a", "long"), (":.east:e", "bytes")] {
         it.inherit(subject, with(avro(schema), "id", 7));
     }
-    it.send("DELETE /subjects/z/versions/1", Value::Null);
+    // Compaction leaves only the records of the delete.
+    let delete = Request {
+        method: "DELETE".into(),
+        path: "/subjects/z/versions/1".into(),
+        ..Request::default()
+    };
+    let mut compacted = Api::default();
+    for change in answer(&it.state, &delete, &it).expect("it exists").changes {
+        compacted.state.replay(change.clone());
+        it.state.replay(change);
+    }
+    assert_eq!(compacted.get("/schemas/ids/7/subjects?deleted=true"), json!(["a", "z"]));
+    assert_eq!(compacted.get("/schemas/ids/7")["subject"], "z");
     for (hint, owner) in [("", "z"), ("a", "a"), ("e", ":.east:e"), ("other", "z")] {
         assert_eq!(it.get(&format!("/schemas/ids/7?subject={hint}"))["subject"], owner);
     }
@@ -87,5 +100,33 @@ fn topic_with_another_name_is_used_and_never_pruned() {
     node.write("cluster.yaml", "topics:\n  kept:\n    partitions: 1\n");
     node.shell("klog schemas register o order.avsc; klog topics create other");
     node.shell("klog apply cluster.yaml --prune --yes");
+    node.refused("klog topics delete 'cat.*' --yes", 1, &["no topic matches"]);
     assert_eq!(node.shell("klog topics list --format plain | cut -f 1"), "catalog\nkept\n");
+}
+
+#[test]
+fn trimmed_topic_with_append_times_takes_each_change_once() {
+    let node = node();
+    node.shell(
+        "klog topics create _schemas -c message.timestamp.type=LogAppendTime
+         seq 5 | klog produce _schemas; klog topics trim _schemas --before 5 --yes
+         klog topics alter _schemas -c cleanup.policy=compact",
+    );
+    let send = |line, body| request(&node.address, line, &body).expect("a response").1;
+    assert_eq!(
+        ["int", "long"].map(|it| send("POST /subjects/a/versions", avro(it))["id"].clone()),
+        [6, 7]
+    );
+    assert_eq!(send("DELETE /subjects/a/versions/latest", Value::Null), 2);
+    assert_eq!(send("GET /subjects/a/versions", Value::Null), json!([1]));
+}
+
+#[test]
+fn commands_change_only_the_subject_that_they_name() {
+    let node = node();
+    node.shell("klog schemas register :.east:a order.avsc; klog schemas register a order.avsc");
+    request(&node.address, "PUT /config/b", &json!({ "alias": "a" })).expect("a response");
+    node.refused("klog schemas delete b --permanent --yes", 1, &["an alias"]);
+    node.shell("klog schemas delete a --yes --registry $KLOG_REGISTRY_URL/contexts/.east");
+    assert_eq!(node.shell("klog schemas list --format plain | cut -f 1"), "a\n");
 }

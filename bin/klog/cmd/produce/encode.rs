@@ -1,12 +1,12 @@
 //! Encodes the JSON of keys and values with a schema.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use anyhow::Context as _;
 use bytes::Bytes;
 use clap::ValueEnum;
-use klog_registry::client::RegistryClient;
-use klog_schema::framing::{self, KEY_HEADER, VALUE_HEADER};
+use klog_registry::client::{Registered, RegistryClient};
+use klog_schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
 use klog_schema::{Format, Mismatch, Schema};
 use serde_json::value::RawValue;
 
@@ -22,7 +22,7 @@ pub struct EncodeArgs {
     /// SOURCE is SUBJECT[:VERSION] in the registry, or an .avsc, .proto or .json file. If a registry
     /// is named, klog registers the file unless the subject has it, and writes Confluent's framing.
     /// Without a registry, the records have no framing. The input is what `klog consume --decode`
-    /// prints.
+    /// prints. Without :VERSION, a line of --input json keeps the version that it names.
     #[arg(long, value_name = "SOURCE", value_parser = FileOrSubject::parse)]
     schema: Option<FileOrSubject>,
 
@@ -41,6 +41,12 @@ pub struct EncodeArgs {
     /// Fail if the subject lacks a schema file, instead of registering it
     #[arg(long)]
     no_register: bool,
+
+    /// Write records although the schema has a rule that encrypts them
+    ///
+    /// klog runs no rules, so it writes the fields as they are in the input.
+    #[arg(long)]
+    ignore_rules: bool,
 
     /// The subject for a schema file [default: topic]
     #[arg(long, value_enum, value_name = "NAME")]
@@ -75,6 +81,9 @@ impl EncodeArgs {
     pub fn check(&self) -> anyhow::Result<()> {
         let is_file = |it: &Option<_>| matches!(it, Some(FileOrSubject::File(_)));
         let is_unused = !is_file(&self.schema) && !is_file(&self.key_schema);
+        if self.ignore_rules && !self.is_on() {
+            return Err(usage("--ignore-rules needs --schema or --key-schema"));
+        }
         if is_unused && self.no_register {
             return Err(usage("--no-register needs a file in --schema or --key-schema"));
         }
@@ -100,6 +109,10 @@ pub struct Encoder {
     is_chosen: bool,
     id: Option<i32>,
     prefix: Vec<u8>,
+    /// The subject, if a line may select among its versions.
+    subject: Option<String>,
+    /// For the ids that lines have named; `None` if the subject lacks the id.
+    versions: HashMap<SchemaId, Option<Encoder>>,
 }
 
 /// For the key and the value.
@@ -116,25 +129,10 @@ pub async fn encoders(
         let choose = |schema: &Schema| {
             schema.message_path(message.as_deref()).context("cannot choose a message")
         };
-        let (schema, id) = match (source, registry) {
+        let (schema, found) = match (source, registry) {
             (None, _) => return anyhow::Ok(None),
-            (Some(FileOrSubject::Subject(named)), None) => {
-                return Err(no_registry(&format!("{named} is no file, and a subject")));
-            }
-            (Some(FileOrSubject::Subject(named)), Some(registry)) => {
-                let found = named.fetch(registry, false).await.map_err(|error| {
-                    let is_like_file =
-                        [".json", ".proto"].iter().any(|it| named.subject.ends_with(it));
-                    if is_like_file {
-                        error.context(format!("there is no file {named}"))
-                    } else {
-                        error
-                    }
-                })?;
-                (
-                    registry.parse(&found.subject, &found.definition).await.map_err(explain)?,
-                    Some(found.id),
-                )
+            (Some(FileOrSubject::Subject(named)), _) => {
+                named.load(registry).await.map(|(schema, found)| (schema, Some(found)))?
             }
             (Some(FileOrSubject::File(_)), None) if args.subject_strategy.is_some() => {
                 return Err(no_registry("--subject-strategy"));
@@ -149,24 +147,41 @@ pub async fn encoders(
                 let file = SchemaFile::load(path, None, &args.reference, Some(registry)).await?;
                 let name = file.schema.record_name(&choose(&file.schema)?);
                 let subject = subject(args.subject_strategy, topic, side, name)?;
-                let id = id_of(&file, &subject, registry, !args.no_register).await;
+                let found = version_of(&file, &subject, registry, !args.no_register).await;
                 (
                     file.schema,
-                    Some(id.with_context(|| {
+                    Some(found.with_context(|| {
                         format!("cannot register {} as {subject}", path.display())
                     })?),
                 )
             }
         };
-        let (is_chosen, message) = (message.is_some(), choose(&schema)?);
-        let name = schema.record_name(&message);
-        let prefix = id.map_or(Vec::new(), |id| framing::prefix(id, &message));
-        Ok(Some(Encoder { side, header, schema, message, name, is_chosen, id, prefix }))
+        if let Some(found) = found.as_ref().filter(|_| !args.ignore_rules) {
+            check_rules(found)?;
+        }
+        let is_open = matches!(source, Some(FileOrSubject::Subject(it)) if it.version.is_none());
+        let encoder =
+            Encoder::new(side, header, schema, message.as_deref(), found.as_ref().map(|it| it.id));
+        let subject = found.filter(|_| is_open).map(|it| it.subject);
+        Ok(Some(Encoder { subject, ..encoder.context("cannot choose a message")? }))
     };
     Ok([
         side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?,
         side("value", VALUE_HEADER, &args.schema, &args.message).await?,
     ])
+}
+
+fn check_rules(version: &Registered) -> anyhow::Result<()> {
+    let (rules, subject) = (version.definition.write_rules(), &version.subject);
+    if rules.iter().any(|it| it.starts_with("ENCRYPT")) {
+        let error =
+            anyhow::anyhow!("subject {subject:?} has a rule that encrypts, and klog runs no rules");
+        return Err(advise(error, "--ignore-rules writes the fields as they are in the input"));
+    }
+    if !rules.is_empty() {
+        tracing::warn!("subject {subject:?} has the rules {rules:?}, which klog does not run");
+    }
+    Ok(())
 }
 
 fn subject(
@@ -188,23 +203,70 @@ fn subject(
 }
 
 /// A lookup comes first: it needs no right to register.
-async fn id_of(
+async fn version_of(
     file: &SchemaFile,
     subject: &str,
     registry: &RegistryClient,
     may_register: bool,
-) -> anyhow::Result<i32> {
+) -> anyhow::Result<Registered> {
     let definition = file.definition()?;
-    match registry.look_up(subject, definition, false).await.map_err(explain)? {
-        Some(known) => Ok(known.id),
-        None if !may_register => {
-            anyhow::bail!("the subject lacks this schema, and --no-register is set")
-        }
-        None => registry.register(subject, definition, false, [None; 2]).await.map_err(explain),
+    let look_up = async || registry.look_up(subject, definition, false).await.map_err(explain);
+    if let Some(known) = look_up().await? {
+        return Ok(known);
     }
+    anyhow::ensure!(may_register, "the subject lacks this schema, and --no-register is set");
+    let id = registry.register(subject, definition, false, [None; 2]).await.map_err(explain)?;
+    // The version may have inherited rules. Another node of the registry may not know it yet.
+    let (subject, definition) = (subject.to_owned(), definition.clone());
+    Ok(look_up().await?.unwrap_or(Registered { subject, version: 0, id, definition }))
 }
 
 impl Encoder {
+    fn new(
+        side: &'static str,
+        header: &'static str,
+        schema: Schema,
+        chosen: Option<&str>,
+        id: Option<i32>,
+    ) -> Result<Encoder, Mismatch> {
+        let (is_chosen, message) = (chosen.is_some(), schema.message_path(chosen)?);
+        let name = schema.record_name(&message);
+        let prefix = id.map_or(Vec::new(), |id| framing::prefix(id, &message));
+        let (subject, versions) = Default::default();
+        Ok(Encoder {
+            side,
+            header,
+            schema,
+            message,
+            name,
+            is_chosen,
+            id,
+            prefix,
+            subject,
+            versions,
+        })
+    }
+
+    /// Whether a line with this id needs [`Encoder::fetch`] first.
+    pub fn lacks(&self, id: SchemaId) -> bool {
+        self.subject.is_some()
+            && self.id.map(SchemaId::Number) != Some(id)
+            && !self.versions.contains_key(&id)
+    }
+
+    /// # Errors
+    /// The registry cannot tell whether the subject has the id.
+    pub async fn fetch(&mut self, id: SchemaId, registry: &RegistryClient) -> anyhow::Result<()> {
+        let (subject, mut encoder) = (self.subject.as_deref().unwrap_or_default(), None);
+        if let Some(found) = registry.version_with_id(id, subject).await.map_err(explain)? {
+            let schema = registry.parse(subject, &found.definition).await.map_err(explain)?;
+            let chosen = self.name.as_deref().filter(|_| self.is_chosen);
+            encoder = Encoder::new(self.side, self.header, schema, chosen, Some(found.id)).ok();
+        }
+        self.versions.insert(id, encoder);
+        Ok(())
+    }
+
     /// The Protobuf message that a line names, if it is not the encoder's own.
     fn other_message(&self, named: Option<&str>) -> Result<Option<Vec<usize>>, Mismatch> {
         let is_other = self.schema.format() == Format::Protobuf && named != self.name.as_deref();
@@ -220,8 +282,14 @@ impl Encoder {
         }
     }
 
-    pub fn encode(&self, json: &[u8], message: Option<&str>) -> Result<Bytes, Mismatch> {
-        if let Some(path) = self.other_message(message)? {
+    pub fn encode(&self, json: &[u8], named: LineSchema<'_>) -> Result<Bytes, Mismatch> {
+        // A line that was edited for the latest version still names its old one.
+        if let Some(own) = named.id.and_then(|id| self.versions.get(&id)?.as_ref())
+            && let Ok(bytes) = own.encode(json, named)
+        {
+            return Ok(bytes);
+        }
+        if let Some(path) = self.other_message(named.message)? {
             let mut out = self.id.map_or(Vec::new(), |id| framing::prefix(id, &path));
             return self.schema.encode(&path, json, &mut out).map(|()| out.into());
         }
@@ -232,8 +300,15 @@ impl Encoder {
     }
 }
 
-/// The JSON of a key or value, and the Protobuf message that its line names.
-type Taken<'a> = Option<(&'a str, Option<&'a str>)>;
+/// The schema and the Protobuf message that a line names for its key or value.
+#[derive(Clone, Copy, Default)]
+pub struct LineSchema<'a> {
+    pub id: Option<SchemaId>,
+    message: Option<&'a str>,
+}
+
+/// The JSON of a key or value.
+type Taken<'a> = Option<(&'a str, LineSchema<'a>)>;
 
 /// For `--input json`: takes the JSON of the sides with an encoder out of a line, and leaves null.
 /// A side that is null or in base64 stays; `None` if the line is no object.
@@ -242,11 +317,15 @@ pub fn take_json<'a>(line: &'a [u8], encoders: &Encoders) -> Option<(Bytes, [Tak
     let taken = encoders.each_ref().map(|encoder| {
         let side = encoder.as_ref()?.side;
         // Only this member tells a null that a schema has encoded from a tombstone.
-        let was_decoded = members.remove(&format!("{side}_schema")).is_some();
+        let schema = members.remove(&format!("{side}_schema")).map(RawValue::get);
+        let id = schema.and_then(|it| {
+            let guid = || it.trim_matches('"').parse().ok().map(SchemaId::Guid);
+            it.parse().ok().map(SchemaId::Number).or_else(guid)
+        });
         let json = std::mem::replace(members.get_mut(side)?, RawValue::NULL).get();
         let message = members.remove(&format!("{side}_message")).map(RawValue::get);
         let message = message.filter(|it| *it != "null").map(|it| it.trim_matches('"'));
-        (was_decoded || json != "null").then_some((json, message))
+        (schema.is_some() || json != "null").then_some((json, LineSchema { id, message }))
     });
     Some((serde_json::to_vec(&members).ok()?.into(), taken))
 }

@@ -59,12 +59,13 @@ async fn produce(args: Args, shown: bool) -> anyhow::Result<()> {
         client = connect::connect(client_config, args.client.patience()) => client?,
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
     };
-    let parser = tokio::select! {
+    let encoders = tokio::select! {
         encoders = encode::encoders(&args.schemas, args.topic.as_str(), registry.as_ref()) => {
-            RecordParser::new(&args, encoders?)
+            encoders?
         }
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
     };
+    let parser = RecordParser::new(&args, encoders, registry);
     let producer = tokio::select! {
         producer = AnyProducer::open(&client, config) => producer?,
         kind = signals.wait() => return Err(Ended::Signal(kind).into()),
@@ -318,7 +319,14 @@ impl Session {
         if self.skips_blank && text.trim_ascii().is_empty() {
             return Ok(None);
         }
-        let record = match self.parser.parse(text) {
+        let mut parsed = self.parser.parse(text);
+        while let Err(record_parser::InvalidRecord::Unfetched { side, id, line }) = parsed {
+            if let Err(error) = Box::pin(self.parser.fetch(side, id)).await {
+                return Ok(Some(InputEnd::Invalid(error)));
+            }
+            parsed = self.parser.parse(line);
+        }
+        let record = match parsed {
             Ok(record) => record,
             Err(error) => return Ok(Some(InputEnd::Invalid(invalid_record(number, error)))),
         };
@@ -368,7 +376,8 @@ fn invalid_record(number: u64, error: record_parser::InvalidRecord) -> anyhow::E
         record_parser::InvalidRecord::NoSeparator { .. } => {
             "-K expects a key and a value on each line"
         }
-        record_parser::InvalidRecord::Mismatch { .. } => {
+        record_parser::InvalidRecord::Mismatch { .. }
+        | record_parser::InvalidRecord::Unfetched { .. } => {
             "each line needs JSON in the shape that `klog consume TOPIC --decode` prints"
         }
         record_parser::InvalidRecord::Json(_) => {

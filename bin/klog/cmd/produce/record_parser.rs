@@ -4,10 +4,12 @@ use bytes::Bytes;
 use bytestring::ByteString;
 use klog_base::TopicName;
 use klog_client::ProducerRecord;
+use klog_registry::client::RegistryClient;
+use klog_schema::framing::SchemaId;
 use memchr::memmem;
 
 use super::args::{Args, Input};
-use super::encode::{Encoders, take_json};
+use super::encode::{Encoders, LineSchema, take_json};
 use crate::values;
 use klog_text::{Timestamp, explain_json_error, parse_json};
 
@@ -28,6 +30,7 @@ pub struct RecordParser {
     ignore_partition: bool,
     ignore_timestamp: bool,
     encoders: Encoders,
+    registry: Option<RegistryClient>,
 }
 
 /// Text that is not a valid record.
@@ -45,11 +48,14 @@ pub enum InvalidRecord {
     /// With a schema.
     #[error("the {side} does not fit the schema: {fault}")]
     Mismatch { side: &'static str, fault: String },
+    /// [`RecordParser::fetch`] must get the schema before the line is parsed again.
+    #[error("schema {id} is unknown")]
+    Unfetched { side: usize, id: SchemaId, line: Bytes },
 }
 
 impl RecordParser {
     /// Takes the relevant options.
-    pub fn new(args: &Args, encoders: Encoders) -> RecordParser {
+    pub fn new(args: &Args, encoders: Encoders, registry: Option<RegistryClient>) -> RecordParser {
         let header = |(name, value): &(String, String)| {
             (ByteString::from(name.as_str()), Some(Bytes::copy_from_slice(value.as_bytes())))
         };
@@ -65,6 +71,7 @@ impl RecordParser {
             ignore_partition: args.ignore_partition,
             ignore_timestamp: args.ignore_timestamp,
             encoders,
+            registry,
         }
     }
 
@@ -73,16 +80,27 @@ impl RecordParser {
         self.encoders[VALUE].is_some()
     }
 
+    /// # Errors
+    /// The registry does not answer.
+    pub async fn fetch(&mut self, side: usize, id: SchemaId) -> anyhow::Result<()> {
+        let both = self.encoders[side].as_mut().zip(self.registry.as_ref());
+        let (encoder, registry) = both.expect("only an encoder with a subject lacks a schema");
+        encoder
+            .fetch(id, registry)
+            .await
+            .map_err(|it| it.context(format!("cannot get schema {id}")))
+    }
+
     /// Encodes the key or the value if it has a schema.
     fn encoded(
         &self,
         side: usize,
-        message: Option<&str>,
+        named: Option<LineSchema<'_>>,
         text: Option<Bytes>,
     ) -> Result<Option<Bytes>, InvalidRecord> {
         let (Some(encoder), Some(json)) = (&self.encoders[side], &text) else { return Ok(text) };
         let json = json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json);
-        encoder.encode(json, message).map(Some).map_err(|mismatch| {
+        encoder.encode(json, named.unwrap_or_default()).map(Some).map_err(|mismatch| {
             let fault = match serde_json::from_slice::<serde::de::IgnoredAny>(json) {
                 Err(_) if json.trim_ascii().is_empty() => {
                     "it is empty; --null-marker '' writes null".to_owned()
@@ -132,13 +150,18 @@ impl RecordParser {
         let (line, json) = taken.as_ref().map_or((text, [None; 2]), |(line, json)| (line, *json));
         let mut parsed = parse_json(line).map_err(InvalidRecord::Json)?;
         let [key, value] = json.map(|json| json.map(|(json, _)| text.slice_ref(json.as_bytes())));
-        let messages = json.map(|json| json?.1);
-        let key = self.encoded(
-            KEY,
-            messages[KEY].filter(|_| self.key.is_none()),
-            self.key.clone().or(key),
-        )?;
-        let value = self.encoded(VALUE, messages[VALUE], value)?;
+        let named = json.map(|json| Some(json?.1));
+        for side in [KEY, VALUE] {
+            if let (Some(encoder), Some(id)) =
+                (&self.encoders[side], named[side].and_then(|it| it.id))
+                && encoder.lacks(id)
+            {
+                return Err(InvalidRecord::Unfetched { side, id, line: text.clone() });
+            }
+        }
+        let key =
+            self.encoded(KEY, named[KEY].filter(|_| self.key.is_none()), self.key.clone().or(key))?;
+        let value = self.encoded(VALUE, named[VALUE], value)?;
         for (encoder, _) in
             self.encoders.iter().zip([&key, &value]).filter(|(_, new)| new.is_some())
         {

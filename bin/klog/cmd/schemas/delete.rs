@@ -36,6 +36,13 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let mut targets = Vec::new();
     for named in &args.subjects {
         match named.fetch(&registry, args.permanent).await {
+            Ok(found) if !registry.is_same_subject(&named.subject, &found.subject) => {
+                let (alias, meant) =
+                    (&named.subject, klog_base::printable(found.subject.as_bytes()));
+                outcome.failed(anyhow::anyhow!(
+                    "cannot delete {alias}: it is an alias, and the registry would delete {meant}"
+                ));
+            }
             Ok(found) => targets.push((&named.subject, named.version.map(|_| found.version))),
             Err(error) => outcome.failed(error),
         }

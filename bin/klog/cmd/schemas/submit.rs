@@ -169,10 +169,15 @@ async fn register_one(
             "{}: the registry does not find its imports",
             failed()
         );
+        match registry.versions(subject, false).await {
+            Err(error) if error.status() == Some(404) => {}
+            Err(error) => return Err(explain(error).context(failed())),
+            Ok(_) => {
+                bail!("cannot check {subject} before its new or changed imports are registered")
+            }
+        }
         let line = json!({ "subject": subject, "version": null, "id": null, "new": true });
-        let would = format!(
-            "register a new version of {subject}, if it is compatible with its new imports"
-        );
+        let would = format!("register a new version of {subject}");
         return outcome.done(line, would, String::new()).map(|()| None);
     };
     let look_up = async || {
