@@ -1,9 +1,11 @@
-//! Refuses the files on which the compiler would spend more than linear time or memory.
+//! Refuses the files on which the compiler would panic, or spend more than linear time or memory.
 
+use prost_reflect::prost_types::field_descriptor_proto::{Label, Type};
 use prost_reflect::prost_types::{
     DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto,
 };
 
+use super::compile::invalid;
 use crate::InvalidSchema;
 use crate::limits::{MAX_DEPTH, MAX_NAME_BYTES};
 use klog_base::Order as _;
@@ -27,6 +29,37 @@ fn check_name(bytes: usize) -> Result<(), InvalidSchema> {
     if bytes > MAX_NAME_BYTES { Err(InvalidSchema::LongName) } else { Ok(()) }
 }
 
+/// A descriptor may have any text as a name.
+fn check_identifier(name: &str) -> Result<(), InvalidSchema> {
+    check_name(name.len())?;
+    match !name.is_empty() && name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_') {
+        true => Ok(()),
+        false => Err(invalid(format!("{name:?} is not a name"))),
+    }
+}
+
+fn check_map_entry(message: &DescriptorProto) -> Result<(), InvalidSchema> {
+    let is_entry = message.options.as_ref().is_some_and(|options| {
+        let mut written =
+            options.uninterpreted_option.iter().filter(|it| it.identifier_value() != "false");
+        options.map_entry()
+            || written.any(|it| it.name.iter().all(|part| part.name_part == "map_entry"))
+    });
+    let single = |number| {
+        message.field.iter().find(|it| it.number() == number && it.label() != Label::Repeated)
+    };
+    let is_key = |it: &FieldDescriptorProto| {
+        it.type_name().is_empty()
+            && !matches!(it.r#type(), Type::Double | Type::Float | Type::Bytes)
+    };
+    match !is_entry || single(1).is_some_and(is_key) && single(2).is_some() {
+        true => Ok(()),
+        false => {
+            Err(invalid(format!("the map entry {} lacks a valid key or value", message.name())))
+        }
+    }
+}
+
 /// The ranges include their ends.
 fn check_ranges(ranges: Vec<(i32, i32)>) -> Result<(), InvalidSchema> {
     let count = ranges.len();
@@ -46,8 +79,14 @@ fn check_ranges(ranges: Vec<(i32, i32)>) -> Result<(), InvalidSchema> {
 
 impl Bounds {
     pub fn check(&mut self, file: &FileDescriptorProto) -> Result<(), InvalidSchema> {
+        if !matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3" | "editions")) {
+            return Err(invalid(format!("the syntax {:?} is unknown", file.syntax())));
+        }
+        if !file.package().is_empty() {
+            file.package().split('.').try_for_each(check_identifier)?;
+        }
         check_name(file.name().len().max(file.package().len()))?;
-        file.service.iter().try_for_each(|it| check_name(it.name().len()))?;
+        file.service.iter().try_for_each(|it| check_identifier(it.name()))?;
         self.fields(&file.extension)?;
         self.enums(&file.enum_type)?;
         self.messages(&file.message_type, 0)?;
@@ -61,7 +100,9 @@ impl Bounds {
         for message in all {
             let length = outer + message.name().len();
             check_name(length)?;
-            message.oneof_decl.iter().try_for_each(|it| check_name(it.name().len()))?;
+            check_identifier(message.name())?;
+            check_map_entry(message)?;
+            message.oneof_decl.iter().try_for_each(|it| check_identifier(it.name()))?;
             let reserved = message.reserved_range.iter().map(|it| (it.start(), it.end()));
             let ranges =
                 reserved.chain(message.extension_range.iter().map(|it| (it.start(), it.end())));
@@ -77,13 +118,13 @@ impl Bounds {
     fn fields(&mut self, all: &[FieldDescriptorProto]) -> Result<(), InvalidSchema> {
         self.enum_defaults +=
             all.iter().filter(|it| it.type_name.is_some() && it.default_value.is_some()).count();
-        all.iter().try_for_each(|it| check_name(it.name().len()))
+        all.iter().try_for_each(|it| check_identifier(it.name()))
     }
 
     fn enums(&mut self, all: &[EnumDescriptorProto]) -> Result<(), InvalidSchema> {
         for one in all {
             self.largest_enum = self.largest_enum.max(one.value.len());
-            check_name(one.name().len())?;
+            check_identifier(one.name())?;
             check_ranges(one.reserved_range.iter().map(|it| (it.start(), it.end())).collect())?;
         }
         Ok(())

@@ -65,7 +65,14 @@ pub fn file(
     let mut compiler = protox::Compiler::with_file_resolver(Files(files));
     compiler.open_file(OWN_NAME).map_err(refused)?;
     let file = compiler.descriptor_pool().get_file_by_name(OWN_NAME);
-    Ok((file.ok_or_else(|| invalid("the schema is empty"))?, edition))
+    let file = file.ok_or_else(|| invalid("the schema is empty"))?;
+    // The custom options of a descriptor may not fit their definitions, and reading them would panic.
+    if let Some(typed) =
+        file.parent_pool().get_message_by_name("google.protobuf.FileDescriptorProto")
+    {
+        DynamicMessage::decode(typed, &*file.encode_to_vec()).map_err(invalid)?;
+    }
+    Ok((file, edition))
 }
 
 /// The paths that a Protobuf file imports, without the built-in ones.
@@ -113,7 +120,7 @@ fn built_in_file(name: &str) -> Result<File, protox::Error> {
     }
 }
 
-fn invalid(fault: impl std::fmt::Display) -> InvalidSchema {
+pub fn invalid(fault: impl std::fmt::Display) -> InvalidSchema {
     InvalidSchema::syntax(Format::Protobuf, fault)
 }
 

@@ -95,3 +95,15 @@ enum E {
         "edition = '2023'; import 'google/protobuf/go_features.proto'; option features.(pb.go).api_level = API_OPAQUE;",
     );
 }
+
+#[test]
+fn malformed_map_entry_is_refused() {
+    for fields in
+        ["", "int32 key = 1;", "float key = 1; int32 value = 2;", "E key = 1; E value = 2;"]
+    {
+        let text = format!(
+            "syntax = 'proto3'; message M {{ repeated E e = 1; message E {{ option map_entry = true; {fields} }} }}"
+        );
+        assert!(Schema::parse(Format::Protobuf, &text, &[]).is_err(), "{fields}");
+    }
+}
