@@ -78,20 +78,34 @@ impl<'a> Catalog<'a> {
         Ok(())
     }
 
-    pub async fn definition(&self, id: SchemaId) -> Result<Option<Definition>, RegistryError> {
+    /// `subject` selects among contexts with the same id, as it does for a consumer.
+    pub async fn definition(
+        &self,
+        id: SchemaId,
+        subject: &str,
+    ) -> Result<Option<Definition>, RegistryError> {
         match self {
-            Catalog::Registry(client) => found(client.definition(id).await),
+            Catalog::Registry(client) => found(client.definition_for(id, subject).await),
             Catalog::Stored(subjects) => {
-                let meant = with_id(subjects, id).min_by_key(|(name, _)| context_of(name));
+                let all = with_id(subjects, id).filter(|it| it.0.starts_with(context_of(subject)));
+                let meant = all.min_by_key(|(name, _)| {
+                    (name[context_of(name).len()..] != *subject, context_of(name))
+                });
                 Ok(meant.map(|(_, it)| it.definition.clone()))
             }
         }
     }
 
     /// Empty for a GUID in a registry.
-    pub async fn subjects_of(&self, id: SchemaId) -> Result<Vec<String>, RegistryError> {
+    pub async fn subjects_of(
+        &self,
+        id: SchemaId,
+        subject: &str,
+    ) -> Result<Vec<String>, RegistryError> {
         match (self, id) {
-            (Catalog::Registry(client), SchemaId::Number(id)) => client.subjects_of(id).await,
+            (Catalog::Registry(client), SchemaId::Number(id)) => {
+                client.subjects_for(id, subject).await
+            }
             (Catalog::Registry(_), SchemaId::Guid(_)) => Ok(Vec::new()),
             (Catalog::Stored(all), _) => Ok(with_id(all, id).map(|it| it.0.clone()).collect()),
         }

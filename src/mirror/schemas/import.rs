@@ -70,11 +70,12 @@ impl<'a> Import<'a> {
         if self.from.is_empty() || self.to.is_empty() && !self.can_write() {
             return Ok(Lookup::LeftOut);
         }
-        let Some(definition) = self.from.definition(id).await? else { return Ok(Lookup::Unknown) };
-        let is_there = self.target_has(id, &definition).await?;
-        let subjects = self.from.subjects_of(id).await?;
+        let Some(definition) = self.from.definition(id, usual).await? else {
+            return Ok(Lookup::Unknown);
+        };
+        let subjects = self.from.subjects_of(id, usual).await?;
         if self.purpose == Purpose::Verify || !self.can_write() {
-            return match is_there {
+            return match self.target_has(id, renamed, &definition).await? {
                 true => {
                     let subject = subjects.first().map_or(usual, String::as_str);
                     self.compare_references(subject, &definition).await.map(|()| Lookup::Present)
@@ -82,6 +83,9 @@ impl<'a> Import<'a> {
                 false if self.purpose == Purpose::Verify => Err(SchemaFault::Missing(id)),
                 false => Ok(Lookup::LeftOut),
             };
+        }
+        if subjects.iter().all(|it| context_of(it).is_empty()) {
+            self.target_has(id, renamed, &definition).await?;
         }
         if subjects.is_empty() || subjects.iter().any(|it| it == usual) {
             self.subject(usual, renamed, 0).await?;
@@ -97,7 +101,8 @@ impl<'a> Import<'a> {
             // Reading computes the GUIDs.
             self.to.refresh(self.job, Side::Target, &[id]).await?;
         }
-        let is_there = self.purpose == Purpose::Plan || self.target_has(id, &definition).await?;
+        let is_there =
+            self.purpose == Purpose::Plan || self.target_has(id, renamed, &definition).await?;
         is_there.then_some(Lookup::Present).ok_or(SchemaFault::Missing(id))
     }
 
@@ -113,7 +118,7 @@ impl<'a> Import<'a> {
             return Ok(());
         }
         let is_id = is_framed || !self.from.versions(usual).await?.is_empty();
-        let is_harmful = match self.to.definition(id).await? {
+        let is_harmful = match self.to.definition(id, usual).await? {
             // A folder outlasts the deletion of a schema.
             Some(_) => !self.is_backup(),
             None => matches!(self.from, Catalog::Registry(_)),
@@ -123,8 +128,13 @@ impl<'a> Import<'a> {
 
     /// # Errors
     /// If the id means another schema there.
-    async fn target_has(&self, id: SchemaId, definition: &Definition) -> Result<bool, SchemaFault> {
-        let Some(other) = self.to.definition(id).await? else { return Ok(false) };
+    async fn target_has(
+        &self,
+        id: SchemaId,
+        subject: &str,
+        definition: &Definition,
+    ) -> Result<bool, SchemaFault> {
+        let Some(other) = self.to.definition(id, subject).await? else { return Ok(false) };
         self.are_alike(definition, &other)
             .await?
             .then_some(true)
@@ -195,7 +205,7 @@ impl<'a> Import<'a> {
                 let referred = qualified(context_of(subject), &reference.subject);
                 Box::pin(self.subject(&referred, &referred, depth + 1)).await?;
             }
-            let has_id = self.target_has(SchemaId::Number(it.id), &it.definition).await?;
+            let has_id = self.target_has(SchemaId::Number(it.id), name, &it.definition).await?;
             match present.get(&version) {
                 Some(other)
                     if has_id && self.are_alike(&it.definition, &other.definition).await? => {}

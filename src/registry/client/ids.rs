@@ -32,28 +32,37 @@ impl RegistryClient {
     /// The parsed schema of an id. `subject` is the likely one, such as `TOPIC-value`, or empty; it
     /// selects among contexts.
     pub async fn schema(&self, id: SchemaId, subject: &str) -> Result<Schema> {
-        let (mut query, mut hinted) = (String::new(), None);
-        if matches!(id, SchemaId::Number(_)) && !subject.is_empty() {
-            query = format!("&subject={}", escaped(subject));
-            hinted = match self.http.get(&format!("/schemas/ids/{id}?{}", &query[1..])).await {
-                // Some registries require that the subject has the id.
-                Err(error) if !error.is_outage() && context_of(subject).is_empty() => None,
-                other => Some(other?),
-            };
-        }
-        let definition: Definition = match hinted {
-            Some(definition) => definition,
-            None => {
-                query.clear();
-                self.definition(id).await?
-            }
-        };
+        let (definition, query) = self.hinted(id, subject).await?;
         let owner = match id {
             _ if definition.references.is_empty() => None,
             SchemaId::Number(id) => self.owners(id, &query).await?.pop(),
             SchemaId::Guid(_) => self.context_of_guid(id, subject).await?,
         };
         self.parse(owner.as_deref().unwrap_or(subject), &definition).await
+    }
+
+    /// The definition behind [`Self::schema`].
+    pub async fn definition_for(&self, id: SchemaId, subject: &str) -> Result<Definition> {
+        Ok(self.hinted(id, subject).await?.0)
+    }
+
+    /// The subjects that have the schema of [`Self::schema`], also deleted ones.
+    pub async fn subjects_for(&self, id: i32, subject: &str) -> Result<Vec<String>> {
+        let (_, query) = self.hinted(SchemaId::Number(id), subject).await?;
+        self.http.list(&format!("/schemas/ids/{id}/subjects?deleted=true{query}")).await
+    }
+
+    /// Also returns the part of a query that selects the same context again.
+    async fn hinted(&self, id: SchemaId, subject: &str) -> Result<(Definition, String)> {
+        if matches!(id, SchemaId::Number(_)) && !subject.is_empty() {
+            let query = format!("&subject={}", escaped(subject));
+            match self.http.get(&format!("/schemas/ids/{id}?{}", &query[1..])).await {
+                // Some registries require that the subject has the id.
+                Err(error) if !error.is_outage() && context_of(subject).is_empty() => {}
+                other => return Ok((other?, query)),
+            }
+        }
+        Ok((self.definition(id).await?, String::new()))
     }
 
     /// The version of a subject that has an id, also a soft-deleted one.

@@ -130,3 +130,27 @@ fn commands_change_only_the_subject_that_they_name() {
     node.shell("klog schemas delete a --yes --registry $KLOG_REGISTRY_URL/contexts/.east");
     assert_eq!(node.shell("klog schemas list --format plain | cut -f 1"), "a\n");
 }
+
+#[test]
+fn mirror_takes_an_id_from_the_context_of_its_topic() {
+    let (from, to) = (node(), node());
+    for (name, side) in [("from", &from), ("to", &to)] {
+        from.write(
+            name,
+            format!(
+                "bootstrap.servers={}\nschema.registry.url={}\n",
+                side.broker.address(),
+                side.url()
+            ),
+        );
+    }
+    from.write("other.avsc", ORDER.replace("total", "age"));
+    from.shell(
+        "klog schemas config --mode IMPORT; klog schemas register other other.avsc --id 1
+         klog schemas register :.north:orders-value order.avsc --id 1
+         klog produce orders --schema :.north:orders-value < orders.jsonl
+         unset KLOG_BOOTSTRAP_SERVERS KLOG_REGISTRY_URL
+         klog mirror --from-config from --to-config to orders",
+    );
+    assert_eq!(to.shell("klog consume orders -e --decode"), super::ORDERS);
+}
