@@ -97,6 +97,6 @@ fn large_schema_is_compiled_in_small_pieces() {
         |json: &str| schema.encode(json.as_bytes(), &mut Vec::new()).map_err(|it| it.field);
     assert_eq!(encode(r#"{"é/0":"a","é/1":[{"count":1}],"é/2":[[]]}"#), Ok(()));
     assert_eq!(encode(r#"{"é/1":[{"count":"1"}]}"#), Err(".é/1[0].count".into()));
-    assert_eq!(encode(r#"{"é/2":[[1]]}"#), Err(".é/2".into()));
+    assert_eq!(encode(r#"{"é/2":[[1]]}"#), Err(".é/2[0][0]".into()));
     assert_eq!(encode(r#"{"id":1}"#), Err(".id".into()));
 }
