@@ -344,12 +344,24 @@ pub async fn clients_follow_a_recreated_topic(address: &str) {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+    // The controller answers before the broker has dropped the old log, which takes records until then.
+    // Another client asks, so that the producer and the consumer keep their old metadata.
+    let other = Admin::new(&Client::connect_to(address).await.unwrap());
+    let end = [(topic.clone(), 0, OffsetSpec::Latest)];
+    loop {
+        let found = other.list_offsets(&end, Isolation::ReadUncommitted).await;
+        if matches!(found.as_deref(), Ok([(_, Ok(end))]) if end.offset == Some(0)) {
+            break;
+        }
+        assert!(tokio::time::Instant::now() < give_up_at, "the old log stays: {found:?}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
     for n in 0..3 {
         producer.send(text(&topic, &format!("new {n}"))).await.unwrap().await.unwrap();
     }
     let mut got = Vec::new();
     while got.len() < 3 {
-        assert!(tokio::time::Instant::now() < give_up_at);
+        assert!(tokio::time::Instant::now() < give_up_at, "only {:?} arrived", values(&got));
         // The consumer reports an error while the topic does not exist.
         got.extend(consumer.poll(Duration::from_secs(1)).await.unwrap_or_default());
     }
