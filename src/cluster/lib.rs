@@ -246,6 +246,11 @@ impl Cluster {
         }
     }
 
+    /// Whether a controller has answered within this broker's session.
+    pub fn hears_controller(&self) -> bool {
+        self.heartbeats.unanswered_for() < klog_base::millis(self.context.config.broker_session_ms)
+    }
+
     /// Waits until no controller has answered for some time: the other nodes may have stopped too.
     async fn until_no_controller(&self) {
         while self.heartbeats.unanswered_for() < WITHOUT_CONTROLLER {

@@ -62,6 +62,9 @@ pub fn of(phase: Phase, node: Option<&Node>) -> Health {
 pub async fn readiness(node: &Node) -> Health {
     let reason = match &node.controller {
         Some(controller) => lacks_vote(node, controller.store.describe().await.unwrap_or_default()),
+        None if node.cluster.as_ref().is_some_and(|it| !it.hears_controller()) => {
+            Some("no controller answers".into())
+        }
         None => None,
     };
     let reason = reason.or_else(|| lagging(&node.image(), node.config.node_id));
