@@ -1867,6 +1867,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request to the registry [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('--deep', '--deep', [CompletionResultType]::ParameterName, 'Also decompress and check every record; with --batches, --stats and --verify')
+            [CompletionResult]::new('--strays', '--strays', [CompletionResultType]::ParameterName, 'In a bucket: the records that a restored backup or an unclean election has taken out of the logs')
             [CompletionResult]::new('--follow', '--follow', [CompletionResultType]::ParameterName, 'Wait for new data until Ctrl-C or -n; with --batches and --records of one partition')
             [CompletionResult]::new('--batches', '--batches', [CompletionResultType]::ParameterName, 'Show every batch; the default for partitions and .log files')
             [CompletionResult]::new('--records', '--records', [CompletionResultType]::ParameterName, 'Show every record')

@@ -1783,6 +1783,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --timeout 'Time limit for a request to the registry [default: 30s]'
             cand --color 'When to use colours'
             cand --deep 'Also decompress and check every record; with --batches, --stats and --verify'
+            cand --strays 'In a bucket: the records that a restored backup or an unclean election has taken out of the logs'
             cand --follow 'Wait for new data until Ctrl-C or -n; with --batches and --records of one partition'
             cand --batches 'Show every batch; the default for partitions and .log files'
             cand --records 'Show every record'

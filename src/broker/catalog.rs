@@ -11,10 +11,10 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use klog_base::{LeaderEpoch, Order as _, TopicId, count, millis};
+use klog_base::{LeaderEpoch, Order as _, TopicId, count, millis, quoted};
 use klog_config::{BrokerConfig, Topology};
 use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{Command, ConfigResource, Image};
+use klog_meta::{Command, ConfigResource, Image, Tiered};
 use klog_node::Node;
 use klog_partition::Tiering;
 use klog_remote::catalog::{
@@ -168,17 +168,9 @@ impl Catalog {
     }
 
     async fn describe_topics(&mut self, image: &Image) -> Result<(), RemoteError> {
-        let local =
-            image.topics().filter(|it| !it.name.is_internal() && image.tiered(it.id).is_none());
-        let local_topics = local.map(|topic| topic.name.to_string()).collect();
-        let cluster = ClusterDocument { id: self.node.cluster_id.clone(), local_topics };
-        if self.cluster.as_ref() != Some(&cluster) {
-            cluster.store(&self.tiering.folder).await?;
-            self.cluster = Some(cluster);
-        }
         self.topics.retain(|id, _| image.tiered(*id).is_some() || image.trashed(*id).is_some());
         for entry in image.tiered_topics() {
-            let folder = topic_folder(&self.tiering.folder, entry.name(), entry.id);
+            let folder = self.folder_of(entry);
             let known = self.topics.get(&entry.id);
             let document = match image.topic_by_id(entry.id) {
                 Some(topic) if !entry.is_discarded() => {
@@ -193,6 +185,7 @@ impl Catalog {
                         replication_factor: topic.partitions.first().map_or(1, replicas) as i16,
                         configs: configs.cloned().unwrap_or_default(),
                         is_deleted: false,
+                        undeletes: entry.undeletes(),
                     }
                 }
                 None if image.trashed(entry.id).is_some()
@@ -200,6 +193,7 @@ impl Catalog {
                 {
                     match TopicDocument::load(&folder).await {
                         Err(error) if error.is_damage() => continue,
+                        Ok(stored) if stored.undeletes > entry.undeletes() => continue,
                         stored => TopicDocument { is_deleted: true, ..stored? },
                     }
                 }
@@ -211,7 +205,28 @@ impl Catalog {
                 self.topics.insert(entry.id, document);
             }
         }
+        self.describe_cluster(image).await
+    }
+
+    /// Call this after the topics are described: a reader takes a listed topic without a document for lost.
+    async fn describe_cluster(&mut self, image: &Image) -> Result<(), RemoteError> {
+        let (mut local_topics, mut folders) = (Vec::new(), Vec::new());
+        for topic in image.topics().filter(|it| !it.name.is_internal()) {
+            match image.tiered(topic.id) {
+                Some(entry) => folders.push(self.folder_of(entry).url().name().to_owned()),
+                None => local_topics.push(topic.name.to_string()),
+            }
+        }
+        let cluster = ClusterDocument { id: self.node.cluster_id.clone(), local_topics, folders };
+        if self.cluster.as_ref() != Some(&cluster) {
+            cluster.store(&self.tiering.folder).await?;
+            self.cluster = Some(cluster);
+        }
         Ok(())
+    }
+
+    fn folder_of(&self, entry: Tiered<'_>) -> RemoteFolder {
+        topic_folder(&self.tiering.folder, entry.name(), entry.id)
     }
 
     /// A folder has to be empty in two rounds: leaders learn of a deletion a little later.
@@ -222,8 +237,19 @@ impl Catalog {
             .filter(|entry| self.node.image().may_sweep(entry.id))
             .collect::<Vec<_>>()
         {
-            let folder = topic_folder(&self.tiering.folder, entry.name(), entry.id);
-            let objects = folder.delete_all().await?;
+            let folder = self.folder_of(entry);
+            let has_returned = match TopicDocument::load(&folder).await {
+                Err(error) if error.is_damage() => false,
+                stored => stored?.undeletes > entry.undeletes(),
+            };
+            if has_returned && !emptied.contains(&entry.id) {
+                tracing::warn!(
+                    "topic {0} left the trash after these metadata were copied, so its objects stay; `klog topics restore {0} --from {1}` brings it back",
+                    entry.name(),
+                    quoted(folder.url().to_string())
+                );
+            }
+            let objects = if has_returned { 0 } else { folder.delete_all().await? };
             if objects > 0 {
                 tracing::info!(topic = entry.name(), objects, "deleted {}", folder.url());
             } else if !emptied.contains(&entry.id) {

@@ -189,6 +189,10 @@ filled_by_rows! {
         pub source: Option<String>,
         /// The partitions below this number continue the source.
         pub source_partitions: i32,
+        /// The time of the last fork of the metadata in the topic's life, or 0.
+        pub forked_ms: i64,
+        /// The time of the last change of the retention in the metadata, or 0.
+        pub retention_set_ms: i64,
     }
 }
 

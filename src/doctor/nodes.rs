@@ -69,8 +69,7 @@ fn states(cluster: &Cluster, findings: &mut Findings) {
                 let told = cluster.survey.answers.get(&id).and_then(Option::as_ref);
                 let reason =
                     told.and_then(|told| told.bucket_failure.as_deref()).unwrap_or_default();
-                let cause = format!("{reason}. Segments stay on its disks, which fill up");
-                ("bucket-failed", cause, "cluster disks".to_owned())
+                ("bucket-failed", reason.to_owned(), "cluster disks".to_owned())
             }
             _ => {
                 let cause = "the controller does not hear from it: it has stopped or is cut off. \

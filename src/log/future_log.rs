@@ -27,6 +27,8 @@ impl Log {
         self.epochs.copy(&current.epochs, &*self.os.disk)?;
         if current.is_tiered() && current.relies_on_bucket() {
             self.mark_bucket()?;
+            let token = current.bucket_token().unwrap_or_default();
+            self.set_bucket_token(current.bucket.uploaded_end, &token);
         }
         self.flush_all()?;
         self.sync_names()
@@ -57,8 +59,12 @@ impl Log {
         self.unsettled_markers.settle(self.settled());
         self.was_compacted |= current.was_compacted;
         self.appended_bytes = current.appended_bytes;
-        self.bucket =
-            BucketState { is_marked: false, uploaded_end: Offset::ZERO, ..current.bucket };
+        self.bucket = BucketState {
+            is_marked: false,
+            token_end: None,
+            uploaded_end: Offset::ZERO,
+            ..current.bucket
+        };
         self.assert_invariants();
     }
 

@@ -24,8 +24,9 @@ use klog_base::{LeaderEpoch, Millis, Offset};
 use klog_os::FileSlice;
 use klog_record::{BatchHeader, HEADER_LEN};
 
-/// An empty file in the folder of a log that has seen segments in its manifest. A missing or older
-/// manifest is a failure then, and no reason to skip records.
+/// A file in the folder of a log that has seen segments in its manifest. A missing or older manifest
+/// is a failure then, and no reason to skip records. The file is empty, or has the token of the last
+/// of these segments.
 pub const BUCKET_MARK: &str = ".klog-remote";
 
 /// The log's knowledge of its manifest.
@@ -38,6 +39,8 @@ pub(super) struct BucketState {
     /// The last leader epoch in which this replica has fenced earlier leaders.
     pub opened_in: Option<LeaderEpoch>,
     pub is_marked: bool,
+    /// The uploaded end whose token this process has written.
+    pub token_end: Option<Offset>,
 }
 
 /// The part of a sealed segment that the bucket lacks. All of its transactions are decided.
@@ -110,8 +113,33 @@ impl Log {
         if !self.bucket.is_marked {
             let path = self.folder.join(BUCKET_MARK);
             self.unsynced_names.change();
-            self.os.disk.write(&path, &[]).map_err(StorageError::at("write", &path))?;
+            if self.bucket_token().is_none() {
+                self.os.disk.write(&path, &[]).map_err(StorageError::at("write", &path))?;
+            }
             self.bucket.is_marked = true;
+        }
+        Ok(())
+    }
+
+    /// The content of the mark. Blocking.
+    pub fn bucket_token(&self) -> Option<Vec<u8>> {
+        self.disk().read(&self.folder.join(BUCKET_MARK)).ok().flatten()
+    }
+
+    /// Remembers the segment that has the last record below `end`. Blocking.
+    pub fn set_bucket_token(&mut self, end: Offset, token: &[u8]) {
+        if self.bucket.token_end != Some(end) {
+            // A full disk gets room only if its uploaded segments can go without a token.
+            let written = self.os.disk.write(&self.folder.join(BUCKET_MARK), token);
+            self.bucket.token_end = written.is_ok().then_some(end);
+        }
+    }
+
+    /// Call this before the log begins anew, after records that it has never had.
+    pub(super) fn forget_bucket_token(&mut self) -> Result<(), StorageError> {
+        if self.is_tiered() && self.bucket_token().is_some_and(|token| !token.is_empty()) {
+            let path = self.folder.join(BUCKET_MARK);
+            self.os.disk.replace(&path, &[]).map_err(StorageError::at("write", &path))?;
         }
         Ok(())
     }

@@ -67,6 +67,9 @@ impl Log {
     /// The log is unchanged if it is not offline.
     pub fn truncate_fully_to(&mut self, start: Offset, now: Millis) -> Result<(), StorageError> {
         self.require_truncatable()?;
+        if start != self.start {
+            self.forget_bucket_token()?;
+        }
         let base = Offset::new(self.segments[0].base);
         self.begin_truncation(base.min(start))?;
         let emptied = self.truncate_at_position(0, 0, base);
@@ -116,6 +119,7 @@ impl Log {
     fn begin_truncation(&mut self, end: Offset) -> Result<(), StorageError> {
         self.truncations.increment();
         self.bucket.uploaded_end = self.bucket.uploaded_end.min(end);
+        self.bucket.token_end = None;
         self.verifications.clear();
         self.checkpoints.as_ref().map_or(Ok(()), |checkpoints| {
             checkpoints.truncate(&*self.os.disk, &self.partition, end)

@@ -14,7 +14,7 @@ use super::topics::{self, MorePartitions, NewTopic};
 use super::trash::{TrashCommand, TrashTime};
 use super::{Image, MetadataRecord};
 use klog_auth::Acl;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, Millis, TopicId};
 use klog_config::BrokerConfig;
 
 /// A change to decide on. The command holds everything that the decision needs besides the
@@ -40,6 +40,7 @@ pub enum Command {
         replace: bool,
         /// The config of the deciding node: defaults and bounds.
         broker: Arc<BrokerConfig>,
+        now: Millis,
     },
     /// Changes the levels of features: all of them or none. `min_isr` is the `min.insync.replicas` of
     /// the deciding node's config file.
@@ -143,8 +144,15 @@ impl Command {
             Command::CreatePartitions { topics: more, dirs } => {
                 topics::create_partitions(image, more, dirs).map(topics)
             }
-            Command::AlterConfigs { scope, changes, replace, broker } => {
-                alter_configs(image, broker, scope, changes, *replace).map(done)
+            Command::AlterConfigs { scope, changes, replace, broker, now } => {
+                let mut records = alter_configs(image, broker, scope, changes, *replace)?;
+                records.extend(super::tiering::note_retention(
+                    image,
+                    scope,
+                    (changes, *replace),
+                    *now,
+                ));
+                Ok(done(records))
             }
             Command::UpdateFeatures { changes, min_isr } => {
                 update_features(image, changes, *min_isr).map(done)

@@ -81,7 +81,7 @@ impl Fork {
         if parent.as_ref().is_some_and(|parent| parent.epoch == epoch) {
             return Vec::new();
         }
-        let mut records = Vec::new();
+        let mut records = super::tiering::note_fork(image, forked_at);
         if !Protection::Counters.is_off() {
             records.push(skip_producer_ids(image, forked_at));
         }

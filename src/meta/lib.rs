@@ -58,7 +58,7 @@ pub use placement::RESERVATION_RACK;
 pub use records::{MetadataRecord, RecordError};
 pub use registrations::{BrokerChange, Joining, is_replica_offline, proven_epoch};
 pub use sessions::{PROBE_MARK, Sessions, asks_for_probes};
-pub use tiering::claimed_features;
+pub use tiering::{Tiered, claimed_features};
 pub use tokens::{NewToken, TokenChange, TokenRules, is_expired as is_token_expired};
 pub use topic_changes::TopicChanges;
 pub use topics::{MAX_NEW_PARTITIONS, MorePartitions, NewTopic};

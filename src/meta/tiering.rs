@@ -3,16 +3,17 @@
 //! Like an entry of the trash, an entry is stored as the configs of a topic with an invalid name. A
 //! topic with `remote.storage.enable=true` and without an entry is tiered by Apache Kafka. Only an
 //! entry that says so justifies deleting a topic's objects: metadata from a backup may lack a topic
-//! that is alive in the bucket.
+//! that is alive in the bucket. They may also have an older retention, or a topic in the trash that
+//! has returned since. So an entry dates these changes, and the bucket repeats the dates.
 
 use std::collections::BTreeMap;
 
 use super::command::{Refused, refuse};
-use super::configs::{ConfigChange, change_configs};
+use super::configs::{ConfigChange, ConfigOp, ConfigScope, change_configs};
 use super::features::node_without;
 use super::image::{ConfigResource, Image, ResourceKind, Topic};
 use super::{CLAIMED_FEATURES, MetadataRecord};
-use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_base::{ErrorCode, Millis, TopicId, TopicName};
 use klog_config::{BrokerConfig, BucketUrl, REMOTE_STORAGE_ENABLE};
 
 /// The feature that nodes with a bucket claim. It is never finalized.
@@ -23,6 +24,9 @@ const NAME: &str = "name";
 const SOURCE: &str = "source";
 const SOURCE_PARTITIONS: &str = "source.partitions";
 const DISCARDED: &str = "discarded";
+const FORKED: &str = "forked.ms";
+const RETENTION_SET: &str = "retention.set.ms";
+const UNDELETES: &str = "undeletes";
 
 /// The features in the registration of a node with this configuration.
 pub fn claimed_features(config: &BrokerConfig) -> Vec<(&'static str, i16, i16)> {
@@ -52,6 +56,31 @@ impl<'a> Tiered<'a> {
         self.fields.get(SOURCE_PARTITIONS).and_then(|it| it.parse().ok()).unwrap_or(i32::MAX)
     }
 
+    /// The time of the last fork of the metadata in the topic's life, or 0.
+    pub fn forked_ms(&self) -> i64 {
+        self.number(FORKED)
+    }
+
+    /// The time of the last change of the topic's retention or of its default, or 0.
+    pub fn retention_set_ms(&self) -> i64 {
+        self.number(RETENTION_SET)
+    }
+
+    /// How often the topic has returned from the trash.
+    pub fn undeletes(&self) -> i64 {
+        self.number(UNDELETES)
+    }
+
+    fn number(&self, field: &str) -> i64 {
+        self.fields.get(field).and_then(|it| it.parse().ok()).unwrap_or(0)
+    }
+
+    /// Raises a number by one, or to `least`.
+    fn raise(&self, image: &Image, field: &str, least: i64) -> Vec<MetadataRecord> {
+        let raised = self.number(field).saturating_add(1).max(least);
+        change_configs(image, &resource(self.id), &[(field.to_owned(), Some(raised.to_string()))])
+    }
+
     /// Whether the topic was deleted, or has turned tiered storage off.
     pub fn is_discarded(&self) -> bool {
         self.fields.contains_key(DISCARDED)
@@ -61,10 +90,7 @@ impl<'a> Tiered<'a> {
 impl Image {
     pub fn tiered_topics(&self) -> impl Iterator<Item = Tiered<'_>> {
         let entries = self.configs.range(ConfigResource::topic(RESOURCE)..);
-        entries.map_while(|(resource, fields)| {
-            let id = TopicId::parse(resource.name.strip_prefix(RESOURCE)?)?;
-            (resource.kind == ResourceKind::Topic as i8).then_some(Tiered { id, fields })
-        })
+        entries.map_while(|(resource, fields)| Some(Tiered { id: id_in(resource)?, fields }))
     }
 
     /// The id of the cluster's folder in the bucket, once a controller has found or written it.
@@ -89,6 +115,12 @@ impl Image {
 
 fn resource(id: TopicId) -> ConfigResource {
     ConfigResource::topic(&format!("{RESOURCE}{id}"))
+}
+
+/// The topic whose entry this is.
+pub(super) fn id_in(resource: &ConfigResource) -> Option<TopicId> {
+    let id = TopicId::parse(resource.name.strip_prefix(RESOURCE)?);
+    id.filter(|_| resource.kind == ResourceKind::Topic as i8)
 }
 
 pub(super) fn is_true(value: &str) -> bool {
@@ -158,9 +190,37 @@ pub(super) fn after_change(
 /// Marks a topic's objects for deletion, or takes the mark back. Nothing for other topics.
 pub(super) fn set_discarded(image: &Image, id: TopicId, is_discarded: bool) -> Vec<MetadataRecord> {
     let change = (DISCARDED.to_owned(), is_discarded.then(|| "true".to_owned()));
-    image
-        .tiering_entry(id)
-        .map_or_else(Vec::new, |_| change_configs(image, &resource(id), &[change]))
+    let Some(entry) = image.tiering_entry(id) else { return Vec::new() };
+    let mut records = change_configs(image, &resource(id), &[change]);
+    if !is_discarded {
+        records.extend(entry.raise(image, UNDELETES, 0));
+    }
+    records
+}
+
+pub(super) fn note_fork(image: &Image, now: Millis) -> Vec<MetadataRecord> {
+    image.tiered_topics().flat_map(|entry| entry.raise(image, FORKED, now.0)).collect()
+}
+
+/// Dates a request that may change the retention of tiered topics. One that repeats a value counts too:
+/// an operator confirms the retention of a backup with it.
+pub(super) fn note_retention(
+    image: &Image,
+    scope: &ConfigScope,
+    (changes, replace): (&[(String, ConfigOp)], bool),
+    now: Millis,
+) -> Vec<MetadataRecord> {
+    let keys = ["retention.ms", "retention.bytes", "cleanup.policy"];
+    let is_limit = |(key, _): &(String, ConfigOp)| keys.contains(&key.trim_start_matches("log."));
+    let entries = match scope {
+        _ if !replace && !changes.iter().any(is_limit) => Vec::new(),
+        ConfigScope::Topic(name) => {
+            Vec::from_iter(image.topic(name).and_then(|topic| image.tiered(topic.id)))
+        }
+        ConfigScope::Broker(_) => image.tiered_topics().collect(),
+        ConfigScope::Group(_) | ConfigScope::ClientMetrics(_) => Vec::new(),
+    };
+    entries.iter().flat_map(|entry| entry.raise(image, RETENTION_SET, now.0)).collect()
 }
 
 /// Removes the entry of a topic whose objects are deleted.

@@ -42,6 +42,8 @@ impl Image {
             | DiffItem::Update { new: (resource, _), .. }
             | DiffItem::Remove(resource, _)) = item;
             has_changed_trash |= super::trash::id_in(resource).is_some();
+            let tiered = super::tiering::id_in(resource).and_then(|id| self.topic_by_id(id));
+            changed.extend(tiered.map(|topic| (&topic.name, topic)));
             if resource.kind == ResourceKind::Topic as i8
                 && let Some((name, topic)) = self.topics.get_key_value(resource.name.as_str())
             {

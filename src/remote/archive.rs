@@ -13,9 +13,10 @@ use super::folder::document;
 use super::manifest::{MANIFEST, PAGE, is_own_name, new_name};
 use super::segment::write_filler;
 use super::{
-    Condition, Entry, Limits, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex, Version,
+    Branch, Condition, Entry, Limits, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex,
+    Token, Version,
 };
-use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset, quoted};
 use klog_os::Os;
 
 /// A protection that the simulation removes, to show that it would notice the harm.
@@ -62,6 +63,19 @@ pub struct LocalLog {
     pub gives_up_bucket: bool,
     /// The folder of the topic that a restored topic continues, and the number of the partition.
     pub source: Option<(String, i32)>,
+    pub token: Option<Token>,
+    /// The time of the last fork in the leader's metadata, or 0.
+    pub forked_ms: i64,
+    /// The time at which the leader's process started.
+    pub started_ms: i64,
+}
+
+impl LocalLog {
+    /// Whether the manifest is from a fork that the operator has left, to return to this log's disk.
+    /// A process that starts after a fork of its own cluster knows that fork.
+    fn outlives_fork_of(&self, manifest: &Manifest) -> bool {
+        self.forked_ms < manifest.forked_ms && manifest.forked_ms < self.started_ms
+    }
 }
 
 /// The limits of both tiers together. -1: no limit.
@@ -122,6 +136,12 @@ impl Archive {
         self.rules.sabotage == Some(sabotage)
     }
 
+    fn is_fenced_by(&self, manifest: &Manifest, local: &LocalLog) -> bool {
+        manifest.leader_epoch > self.epoch.get()
+            && (self.has_written || !local.outlives_fork_of(manifest))
+            && !self.has(Sabotage::IgnoresEpoch)
+    }
+
     /// Reads the manifest unless it is known, and fences earlier leaders. Afterwards the manifest
     /// has no record that the local log contradicts. `crc_at` is its [`klog_log::Log::crc_at`].
     pub async fn open(
@@ -134,9 +154,8 @@ impl Archive {
         }
         let own = self.epoch;
         let (mut manifest, condition) = match Manifest::load(&self.folder).await? {
-            Some((Manifest { leader_epoch: found, .. }, _))
-                if found > own.get() && !self.has(Sabotage::IgnoresEpoch) =>
-            {
+            Some((manifest, _)) if self.is_fenced_by(&manifest, local) => {
+                let found = manifest.leader_epoch;
                 return Err(RemoteError::Fenced { url: self.folder.url().to_string(), found, own });
             }
             Some((manifest, version)) if self.has_written && manifest.leader_epoch == own.get() => {
@@ -146,13 +165,26 @@ impl Archive {
             Some((manifest, version)) => (manifest, Condition::Matches(version)),
             None => (self.first_manifest(local).await?, Condition::Absent),
         };
+        let url = self.folder.url().clone();
+        let branch = self.pages.take_back(&mut manifest, local.token.as_ref(), local.start).await?;
         let strays = manifest.strays.len();
+        // Another branch has deleted these records, and a backup is restored to get them back.
+        let is_revived =
+            manifest.forked_ms != local.forked_ms && local.start < manifest.start().min(local.end);
         if !local.awaits_bucket && !self.has(Sabotage::KeepsDiverged) {
             let end = if self.has_written { local.end } else { local.epoch_start };
             let offsets = (local.start, end.max(local.start));
             let common = self.pages.common_end(&manifest, offsets, &local.epochs, crc_at).await?;
-            self.cut(&mut manifest, common.get()).await?;
+            if branch == Branch::Foreign && common <= local.start && !local.gives_up_bucket {
+                return Err(RemoteError::Foreign {
+                    url: url.to_string(),
+                    local_start: local.start,
+                });
+            }
+            let common = if is_revived { local.start } else { common };
+            self.pages.cut(&mut manifest, common.get()).await?;
         }
+        manifest.forked_ms = local.forked_ms;
         let lost = manifest.end()..local.start;
         // A log that has given records up to the bucket has met an outdated manifest instead.
         let is_lost = !lost.is_empty() && !local.relies_on_bucket;
@@ -171,12 +203,17 @@ impl Archive {
             manifest.start = local.start.get();
         }
         let manifest = self.write(manifest, condition).await?;
+        if let Branch::TakenBack(from) = branch {
+            tracing::warn!(
+                "a copy of the cluster has changed {url} from offset {from} on; this log has its own records back, and those of the copy are strays"
+            );
+        }
         if let Some((first, last)) = manifest.strays.get(strays).zip(manifest.strays.last()) {
             tracing::warn!(
-                "the leader lacks the uploaded records from offset {} to {}; they stay in the bucket until retention.ms is over, from {} on",
-                manifest.end(),
-                last.end,
-                self.folder.url().join(&first.name)
+                "the leader lacks the uploaded records from offset {} to {}; they stay in the bucket until retention.ms is over, and `klog dump-segment --strays --records {}` reads them",
+                first.segment.base.max(manifest.end().get()),
+                last.segment.end,
+                quoted(url.to_string())
             );
         }
         Ok(manifest)
@@ -211,30 +248,13 @@ impl Archive {
             let open = index.open.iter().filter(|(_, first)| *first < end);
             manifest.torn.extend(open.map(|(producer, first)| (*producer, *first, end - 1)));
         }
-        Ok(Manifest { revision, known_end: end, strays: Vec::new(), ..manifest })
-    }
-
-    /// Makes strays of the records from `end` on.
-    async fn cut(&mut self, manifest: &mut Manifest, end: i64) -> Result<(), RemoteError> {
-        let kept = manifest.entries.partition_point(|entry| entry.end <= end);
-        let start = manifest.start;
-        for entry in manifest.entries.split_off(kept) {
-            for segment in self.pages.segments(&entry, start).await? {
-                if segment.end > end {
-                    manifest.strays.push(segment.clone());
-                }
-                if segment.base.max(start) < end {
-                    manifest.entries.push(match segment.end <= end {
-                        true => segment,
-                        false => Entry { end, has_snapshot: false, last_crc: None, ..segment },
-                    });
-                } else {
-                    manifest.remove_from_totals(&segment);
-                }
-            }
-        }
-        manifest.start = start.min(end);
-        Ok(())
+        Ok(Manifest {
+            revision,
+            known_end: end,
+            retention_set_ms: 0,
+            strays: Vec::new(),
+            ..manifest
+        })
     }
 
     async fn write(
@@ -349,20 +369,31 @@ impl Archive {
             (manifest.bytes, manifest.segments) = (0, 0);
         }
         let manifest = self.commit(manifest).await?;
-        let is_stray = |entry: &Entry| manifest.strays.iter().any(|it| it.name == entry.name);
-        dropped.retain(|entry| entry.source.is_none() && !is_stray(entry));
+        dropped.retain(|entry| entry.source.is_none() && !manifest.has_stray(&entry.name));
         let now = self.os.clock.now();
         self.garbage.extend(dropped.into_iter().map(|entry| (entry.name, now)));
         Ok(manifest)
     }
 
-    /// Commits the limits that a restore has to bring, if they have changed.
-    pub async fn note_limits(&mut self, limits: Limits) -> Result<(), RemoteError> {
+    /// Commits the limits that a restore has to bring, if they have changed. `set_ms` is their time in
+    /// the metadata. Returns the total retention to apply: metadata from a backup cannot shorten a
+    /// retention that was set after them.
+    pub async fn note_limits(
+        &mut self,
+        own: Limits,
+        set_ms: i64,
+    ) -> Result<(i64, i64), RemoteError> {
         let manifest = self.manifest()?;
-        if manifest.limits != Some(limits) {
-            self.commit(Manifest { limits: Some(limits), ..Manifest::clone(&manifest) }).await?;
+        if let Some(newer) = manifest.limits.filter(|_| manifest.retention_set_ms > set_ms) {
+            let longer = |a: i64, b: i64| if a.min(b) < 0 { -1 } else { a.max(b) };
+            return Ok((longer(own.total.0, newer.total.0), longer(own.total.1, newer.total.1)));
         }
-        Ok(())
+        let (limits, retention_set_ms) = (Some(own), set_ms);
+        if (manifest.limits, manifest.retention_set_ms) != (limits, retention_set_ms) {
+            self.commit(Manifest { limits, retention_set_ms, ..Manifest::clone(&manifest) })
+                .await?;
+        }
+        Ok(own.total)
     }
 
     /// Drops the segments and strays that retention no longer keeps.
@@ -371,9 +402,9 @@ impl Archive {
             limits.ms >= 0 && limits.now.0.saturating_sub(segment.newest_ms) > limits.ms
         };
         let manifest = self.manifest()?;
-        if manifest.strays.iter().any(is_old) {
+        if manifest.strays.iter().any(|stray| is_old(&stray.segment)) {
             let mut without = Manifest::clone(&manifest);
-            without.strays.retain(|stray| !is_old(stray));
+            without.strays.retain(|stray| !is_old(&stray.segment));
             self.needs_sweep = true;
             self.commit(without).await?;
         }
@@ -424,7 +455,7 @@ impl Archive {
         let listing = self.folder.list().await?;
         let names = listing.folders.into_iter();
         let mut orphans: BTreeSet<String> = names.filter(|name| is_own_name(name)).collect();
-        for entry in manifest.entries.iter().chain(&manifest.strays) {
+        for entry in manifest.entries.iter().chain(manifest.strays.iter().map(|it| &it.segment)) {
             orphans.remove(&entry.name);
             if entry.is_page && entry.source.is_none() {
                 for segment in self.pages.segments(entry, manifest.start).await? {
@@ -449,18 +480,5 @@ impl Archive {
         };
         (self.garbage, self.needs_sweep) = (orphans.into_iter().map(dated).collect(), false);
         Ok(())
-    }
-}
-
-impl Manifest {
-    fn push(&mut self, segment: Entry) {
-        self.bytes = self.bytes.saturating_add(segment.bytes);
-        self.segments = self.segments.saturating_add(1);
-        self.entries.push(segment);
-    }
-
-    fn remove_from_totals(&mut self, segment: &Entry) {
-        self.bytes = self.bytes.saturating_sub(segment.bytes);
-        self.segments = self.segments.saturating_sub(1);
     }
 }

@@ -1,6 +1,6 @@
 //! The documents that describe a cluster's topics and groups, and the search for them in a bucket.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,9 @@ pub struct ClusterDocument {
     pub id: String,
     /// The topics without `remote.storage.enable`, apart from Kafka's internal ones.
     pub local_topics: Vec<String>,
+    /// The folders of the other topics, so that a reader misses a lost one.
+    #[serde(default)]
+    pub folders: Vec<String>,
 }
 
 impl ClusterDocument {
@@ -65,6 +68,9 @@ pub struct TopicDocument {
     pub configs: BTreeMap<String, String>,
     /// The topic is in the trash.
     pub is_deleted: bool,
+    /// How often it has returned from there.
+    #[serde(default)]
+    pub undeletes: i64,
 }
 
 impl TopicDocument {
@@ -155,9 +161,9 @@ impl Catalog {
         if has(super::manifest::MANIFEST) {
             catalog.partition = folder.url().name().parse().ok();
             let topic = above(folder.url())?;
-            catalog.add_topic(&above(topic.url())?, topic).await?;
+            catalog.add_topic(&above(topic.url())?, topic, true).await?;
         } else if has(TOPIC) {
-            catalog.add_topic(&above(folder.url())?, folder.clone()).await?;
+            catalog.add_topic(&above(folder.url())?, folder.clone(), true).await?;
         } else {
             catalog.add_cluster(folder, &listing).await?;
             let is_cluster = has(CLUSTER) || !catalog.topics.is_empty();
@@ -179,15 +185,20 @@ impl Catalog {
         cluster: &RemoteFolder,
         listing: &Listing,
     ) -> Result<(), RemoteError> {
+        let mut listed = BTreeSet::new();
         if listing.objects.iter().any(|name| name == CLUSTER) {
-            match cluster.require(CLUSTER).await {
-                Ok(document) => self.clusters.push((cluster.clone(), document)),
+            match cluster.require::<ClusterDocument>(CLUSTER).await {
+                Ok(document) => {
+                    listed.extend(document.folders.iter().filter(|it| !it.contains('/')).cloned());
+                    self.clusters.push((cluster.clone(), document));
+                }
                 Err(error) if error.is_damage() => self.damage.push(error),
                 Err(error) => return Err(error),
             }
         }
-        for name in listing.folders.iter().filter(|name| is_topic_folder(name)) {
-            self.add_topic(cluster, cluster.join(name)).await?;
+        let names = BTreeSet::from_iter(listing.folders.iter().chain(&listed));
+        for name in names.into_iter().filter(|name| is_topic_folder(name)) {
+            self.add_topic(cluster, cluster.join(name), listed.contains(name)).await?;
         }
         Ok(())
     }
@@ -196,6 +207,7 @@ impl Catalog {
         &mut self,
         cluster: &RemoteFolder,
         folder: RemoteFolder,
+        must_exist: bool,
     ) -> Result<(), RemoteError> {
         match TopicDocument::load(&folder).await {
             Ok(mut document) => {
@@ -205,7 +217,7 @@ impl Catalog {
                 self.topics.push(FoundTopic { folder, cluster: cluster.clone(), document })
             }
             // Some stores list a folder for a while after its last object is gone.
-            Err(RemoteError::Missing { .. }) if !has_manifest(&folder).await? => {}
+            Err(RemoteError::Missing { .. }) if !must_exist && !has_manifest(&folder).await? => {}
             Err(error) if error.is_damage() => self.damage.push(error),
             Err(error) => return Err(error),
         }

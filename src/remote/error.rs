@@ -34,6 +34,10 @@ pub enum RemoteError {
     Format { url: String, format: u32 },
     #[error("{url} ends at offset {end}, but the local log starts at {local_start}")]
     Gap { url: String, end: Offset, local_start: Offset },
+    #[error(
+        "{url} has other records below offset {local_start} than this log has uploaded: a copy of the cluster has written there"
+    )]
+    Foreign { url: String, local_start: Offset },
     #[error("cannot use the local log: {detail}")]
     Local { detail: String },
     #[error("the replica has changed, or the broker is stopping")]
@@ -47,6 +51,7 @@ impl RemoteError {
             RemoteError::Missing { .. }
             | RemoteError::Damaged { .. }
             | RemoteError::Format { .. }
+            | RemoteError::Foreign { .. }
             | RemoteError::Gap { .. } => true,
             RemoteError::Settings { .. }
             | RemoteError::Store { .. }

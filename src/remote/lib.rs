@@ -3,7 +3,7 @@
 //! The bucket is the only record of its contents:
 //!
 //! ```text
-//! CLUSTER/cluster.json                                the topics that are not in the bucket
+//! CLUSTER/cluster.json                                the topics, also those that are not in the bucket
 //! CLUSTER/groups/N.json                               committed offsets
 //! CLUSTER/bucket.id                                   the id that the cluster's metadata know
 //! CLUSTER/writers/NODE.json                           the process that writes with this node id
@@ -19,6 +19,7 @@
 //! simulation drives the same code. A [`Reader`] serves consumers from a bounded cache.
 
 mod archive;
+mod branches;
 pub mod bucket_id;
 mod cache;
 pub mod catalog;
@@ -38,6 +39,7 @@ mod tests;
 mod verify;
 
 pub use archive::{Archive, ArchiveRules, LocalLog, Retention, Sabotage};
+pub use branches::{Branch, Stray, Token};
 pub use claim::Claim;
 pub use disk::BucketDisk;
 pub use error::RemoteError;

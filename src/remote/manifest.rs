@@ -6,15 +6,19 @@
 use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{RemoteError, RemoteFolder, Version};
+use super::segment::INDEX;
+use super::{RemoteError, RemoteFolder, Stray, Version};
 use klog_base::{LeaderEpoch, Offset};
 use klog_config::BucketUrl;
 
 pub(super) const MANIFEST: &str = "partition.json";
 pub(super) const PAGE: &str = "page.json";
+/// A running leader commits a segment within this time after its upload.
+const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// A segment, or a page of segments.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -154,10 +158,16 @@ pub struct Manifest {
     pub torn: Vec<(i64, i64, i64)>,
     /// Segments with records that a later leader lacked. They stay until `retention.ms` is over.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub strays: Vec<Entry>,
+    pub strays: Vec<Stray>,
     /// The limits that the leader applies, also those that the topic inherits from the broker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limits: Option<Limits>,
+    /// The time at which the metadata got these limits, or 0.
+    #[serde(default)]
+    pub retention_set_ms: i64,
+    /// The time of the last fork that the leader knows, or 0.
+    #[serde(default)]
+    pub forked_ms: i64,
 }
 
 /// The retention of both tiers together and that of the disks, each in ms and in bytes. -1: no limit.
@@ -179,7 +189,7 @@ impl Manifest {
         match *start >= 0
             && has_start
             && are_in_order(entries)
-            && strays.iter().all(Entry::is_valid)
+            && strays.iter().all(|stray| stray.segment.is_valid())
         {
             true => Ok(Some((manifest, version))),
             false => Err(folder.damaged(MANIFEST, "its offsets are not in order")),
@@ -225,6 +235,39 @@ impl Manifest {
         Ok(missing)
     }
 
+    /// Checks that the partition has a manifest, and no complete segment after its end.
+    ///
+    /// # Errors
+    /// `Missing` or `Damaged`, or the store fails.
+    pub async fn check_is_current(folder: &RemoteFolder) -> Result<(), RemoteError> {
+        let load = async || Manifest::load(folder).await?.ok_or_else(|| Manifest::missing(folder));
+        let names = folder.list().await?.folders;
+        let (manifest, _) = load().await?;
+        let first_new = new_name(manifest.end().get(), [0; 16]);
+        let is_new = |name: &&String| is_own_name(name) && **name >= first_new;
+        for name in names.iter().filter(is_new).filter(|name| !manifest.has_stray(name)) {
+            if folder.join(name).list().await?.objects.iter().any(|object| object == INDEX) {
+                tokio::time::sleep(COMMIT_WITHIN).await;
+                let is_written = load().await?.0.end() > manifest.end();
+                let why =
+                    format!("it ends at offset {}, before the segment {name}", manifest.end());
+                return if is_written { Ok(()) } else { Err(folder.damaged(MANIFEST, why)) };
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn push(&mut self, segment: Entry) {
+        self.bytes = self.bytes.saturating_add(segment.bytes);
+        self.segments = self.segments.saturating_add(1);
+        self.entries.push(segment);
+    }
+
+    pub(super) fn remove_from_totals(&mut self, segment: &Entry) {
+        self.bytes = self.bytes.saturating_sub(segment.bytes);
+        self.segments = self.segments.saturating_sub(1);
+    }
+
     /// The error for a partition that needs a manifest and has none.
     pub fn missing(folder: &RemoteFolder) -> RemoteError {
         folder.missing(MANIFEST)
@@ -248,7 +291,7 @@ impl Manifest {
 /// Reads the pages of a partition, and remembers the last one.
 #[derive(Debug)]
 pub struct Pages {
-    folder: RemoteFolder,
+    pub(super) folder: RemoteFolder,
     last: Option<(String, Arc<Vec<Entry>>)>,
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::manifest::{MANIFEST, is_own_name};
-use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder};
+use super::{Condition, Entry, Manifest, Pages, RemoteError, RemoteFolder, Stray};
 use klog_base::{Millis, Order as _};
 
 /// A new manifest that is not written yet.
@@ -52,7 +52,7 @@ impl Rebuild {
         let mut segments = BTreeMap::from_iter(known.into_iter().map(|it| (it.name.clone(), it)));
         let (mut found_segments, mut unreadable) = (0, Vec::new());
         for name in names.into_iter().filter(|name| is_own_name(name)) {
-            if segments.contains_key(&name) || old.strays.iter().any(|it| it.name == name) {
+            if segments.contains_key(&name) || old.has_stray(&name) {
                 continue;
             }
             match Entry::read(folder, &name, now).await {
@@ -86,6 +86,7 @@ impl Rebuild {
         let runs = segments.chunk_by(|a, b| a.end == b.base);
         let cut_off = runs.map(|run| run[0].base..run[run.len() - 1].end).collect();
         let epochs = entries.iter().filter(|it| it.source.is_none()).flat_map(|it| &it.epochs);
+        let stray = |segment| Stray { segment, ..Stray::default() };
         let manifest = Manifest {
             leader_epoch: epochs.map(|(epoch, _)| *epoch).fold(old.leader_epoch, i32::max),
             // Brokers may remember the revision of a lost manifest.
@@ -94,7 +95,7 @@ impl Rebuild {
             bytes: entries.iter().fold(0, |sum, it| sum.saturating_add(it.bytes)),
             segments: entries.len() as u64,
             entries,
-            strays: [old.strays, segments].concat(),
+            strays: old.strays.into_iter().chain(segments.into_iter().map(stray)).collect(),
             ..old
         };
         let folder = folder.clone();

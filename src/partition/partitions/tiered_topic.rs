@@ -29,6 +29,8 @@ impl Partitions {
         config.compact = false;
         config.tiering.source = entry.source().map(str::to_owned);
         config.tiering.source_partitions = entry.source_partitions();
+        config.tiering.forked_ms = entry.forked_ms();
+        config.tiering.retention_set_ms = entry.retention_set_ms();
         (!self.has_bucket).then_some("this node needs klog.remote.url to read its bucket")
     }
 

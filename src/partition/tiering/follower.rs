@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Release};
 
-use super::{TieredReplica, Tiering};
+use super::{TieredReplica, Tiering, set_uploaded};
 use crate::local::Partition;
 use klog_base::Offset;
 use klog_log::StorageError;
-use klog_remote::{Pages, RemoteError};
+use klog_remote::{Pages, RemoteError, Token};
 use klog_replica::FetchPosition;
 
 impl Tiering {
@@ -55,9 +55,11 @@ impl TieredReplica {
         };
         let (mut pages, crc_at) = (Pages::new(&self.tier.folder), |offset| self.crc_at(offset));
         let end = pages.common_end(&manifest, offsets, &epochs, crc_at).await?;
+        // Only a common record proves that the segment is this log's.
+        let token = pages.token(&manifest, end).await?.filter(|_| end > offsets.0);
         self.with_log(|replica| match truncations.is_outdated() || replica.leader().is_some() {
             true => Ok(()),
-            false => replica.log.set_uploaded_end(end),
+            false => set_uploaded(&mut replica.log, end, token),
         })?;
         self.delete_local_copies()
     }
@@ -67,8 +69,8 @@ impl TieredReplica {
     async fn begin(&self, position: FetchPosition, local_start: Offset) -> Result<(), RemoteError> {
         let (manifest, folder) = (self.refresh().await?, &self.tier.folder);
         // Before the leader's first write, the manifest may have records that the leader lacks.
-        let is_fenced =
-            manifest.revision > 0 && manifest.leader_epoch == position.leader_epoch.get();
+        let is_of_leader = manifest.leader_epoch == position.leader_epoch.get();
+        let is_fenced = manifest.revision > 0 && (is_of_leader || self.tiering.only_reads);
         if !is_fenced || local_start <= position.offset {
             return Err(RemoteError::Outdated);
         }
@@ -78,6 +80,7 @@ impl TieredReplica {
         }
         let last = Pages::new(folder).find(&manifest, local_start.get() - 1).await?;
         let start = last.as_ref().map_or(local_start, |last| Offset::new(last.end));
+        let token = last.as_ref().map(|last| Token::of(last, start));
         let snapshot = match last.filter(|last| last.source.is_none()) {
             Some(last) => last.snapshot(folder).await,
             None => Ok(None),
@@ -99,7 +102,7 @@ impl TieredReplica {
             if replica.fetch_position() == Some(position) {
                 let begun = replica.log.begin_behind_bucket(start, snapshot.as_deref(), now);
                 self.partition.truncated(replica);
-                begun?;
+                begun.and_then(|()| set_uploaded(&mut replica.log, start, token))?;
                 tracing::info!(partition = %self.partition.id, %start, "the follower begins behind the records in the bucket");
             }
             Ok::<_, StorageError>(())

@@ -1,18 +1,19 @@
 //! A leader's work on the bucket: fencing, retention, uploads and the deletion of objects.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::try_join_all;
 use tokio::sync::{MappedMutexGuard, MutexGuard};
 
-use super::{TieredReplica, Tiering};
+use super::{TieredReplica, Tiering, set_uploaded, token_of};
 use crate::local::Partition;
 use crate::retention::DeletionReport;
 use klog_base::{LeaderEpoch, Offset, millis};
 use klog_log::{Deletion, StorageError, Upload};
 use klog_os::steady_ms;
 use klog_remote::{
-    Archive, ArchiveRules, BLOCK_BYTES, Limits, LocalLog, Manifest, RemoteError, Retention,
+    Archive, ArchiveRules, BLOCK_BYTES, Limits, LocalLog, Manifest, RemoteError, Retention, Token,
     write_segment,
 };
 
@@ -135,6 +136,9 @@ impl TieredReplica {
                 relies_on_bucket: log.relies_on_bucket(),
                 gives_up_bucket: false,
                 source: source.map(|source| (source, number)),
+                token: token_of(log),
+                forked_ms: tiering.forked_ms,
+                started_ms: self.tiering.started.0,
             }))
         });
         local?.ok_or(RemoteError::Outdated)
@@ -143,8 +147,10 @@ impl TieredReplica {
     /// Applies a manifest that this leader has committed to its log.
     fn committed(&self, epoch: LeaderEpoch, manifest: Arc<Manifest>) -> Result<(), RemoteError> {
         self.publish(manifest.clone());
+        let last = manifest.entries.last().filter(|last| !last.is_page);
+        let token = last.map(|last| Token::of(last, manifest.end()));
         self.with_log(|replica| match replica.leader_epoch() == epoch {
-            true => replica.log.set_uploaded_end(manifest.end()),
+            true => set_uploaded(&mut replica.log, manifest.end(), token),
             false => Ok(()),
         })
     }
@@ -154,12 +160,22 @@ impl TieredReplica {
         let mut archive = self.open(epoch, false).await?;
         let config = self.partition.log().config().clone();
         let (total, local) = (config.total_retention(), config.local_retention());
-        archive.note_limits(Limits { total, local }).await?;
+        let set_ms = config.tiering.retention_set_ms;
+        let (ms, bytes) = archive.note_limits(Limits { total, local }, set_ms).await?;
+        let is_held = (ms, bytes) != total;
+        if !self.tier.is_retention_held.swap(is_held, Relaxed) && is_held {
+            let id = &self.partition.id;
+            tracing::warn!(
+                "{id} keeps retention.ms={ms} and retention.bytes={bytes}, which were set after these metadata were copied; `klog topics alter {} -c retention.ms={ms} -c retention.bytes={bytes}` confirms them",
+                id.topic
+            );
+        }
         let (before, now) = (archive.manifest()?, self.tiering.os.clock.now());
         let local_bytes = self.partition.log().bytes_from(before.end());
-        let limits = Retention { ms: total.0, bytes: total.1, local_bytes, now };
+        let limits = Retention { ms, bytes, local_bytes, now };
         let mut manifest = archive.retain(limits).await?;
         if manifest.entries.is_empty()
+            && !is_held
             && let Some(start) = self.with_log(|replica| replica.log.start_after_retention(now))?
         {
             manifest = archive.raise_start(start).await?;

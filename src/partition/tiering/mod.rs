@@ -22,12 +22,13 @@ use tokio::time::Instant;
 pub use self::reads::RemoteOffset;
 use super::local::Partition;
 use super::partitions::{Partitions, Slot};
-use klog_base::{Counter, LeaderEpoch, Offset};
+use klog_base::{Counter, LeaderEpoch, Millis, Offset};
 use klog_config::{BrokerConfig, RemoteConfig};
+use klog_log::{Log, StorageError};
 use klog_meta::Image;
 use klog_os::{Os, Tasks};
 use klog_remote::catalog::{cluster_folder, topic_folder};
-use klog_remote::{Archive, Manifest, Reader, RemoteError, RemoteFolder};
+use klog_remote::{Archive, Branch, Manifest, Pages, Reader, RemoteError, RemoteFolder, Token};
 use klog_replica::ReplicationQuota;
 
 /// As that of the pool for heavy requests.
@@ -69,6 +70,7 @@ pub struct Tiering {
     pub reader: Arc<Reader>,
     pub stats: TieringStats,
     config: RemoteConfig,
+    started: Millis,
     os: Os,
     tasks: Tasks,
     partitions: Arc<Partitions>,
@@ -106,7 +108,11 @@ pub struct Tier {
     loading: Mutex<HashSet<Offset>>,
     /// The offsets whose last read has met damage, with the time by the steady clock.
     damaged: Mutex<Vec<(Offset, i64)>>,
+    /// The last offset that consumers could not get, until it is readable or deleted.
+    unreadable: Mutex<Option<(Offset, RemoteError)>>,
     is_beginning: AtomicBool,
+    /// Whether the leader applies a longer retention than its metadata have.
+    is_retention_held: AtomicBool,
     /// The reason why the worker's rounds have failed for a while.
     stall: Mutex<Option<RemoteError>>,
 }
@@ -142,6 +148,7 @@ impl Tiering {
             reader: Reader::new(config.remote.cache_bytes, runtime.handle()),
             stats: TieringStats::default(),
             config: config.remote.clone(),
+            started: os.clock.now(),
             os: os.clone(),
             tasks: tasks.clone(),
             partitions,
@@ -185,11 +192,16 @@ impl Tiering {
 
     /// The reason why tiered storage does not work on this broker.
     pub fn failure(&self) -> Option<String> {
+        const FILLS_UP: &str = "Segments stay on its disks, which fill up";
         let stall = |partition: &Arc<Partition>| {
             let tier = partition.tier.lock().clone()?;
-            Some(format!("{}: {}", partition.id, tier.stall.lock().as_ref()?))
+            if let Some(error) = &*tier.stall.lock() {
+                return Some(format!("{}: {error}. {FILLS_UP}", partition.id));
+            }
+            let (offset, error) = tier.unreadable.lock().clone()?;
+            Some(format!("{}: {error}. Consumers cannot read offset {offset}", partition.id))
         };
-        let outage = self.outage.lock().as_ref().map(RemoteError::to_string);
+        let outage = self.outage.lock().as_ref().map(|error| format!("{error}. {FILLS_UP}"));
         outage.or_else(|| self.partitions.online().iter().find_map(stall))
     }
 
@@ -233,7 +245,9 @@ impl Tiering {
                 wake: Notify::new(),
                 loading: Mutex::default(),
                 damaged: Mutex::default(),
+                unreadable: Mutex::default(),
                 is_beginning: AtomicBool::new(false),
+                is_retention_held: AtomicBool::new(false),
                 stall: Mutex::default(),
             });
             self.spawn(worker::run(self.replica(partition, &tier)));
@@ -271,6 +285,18 @@ impl Partition {
     }
 }
 
+fn token_of(log: &Log) -> Option<Token> {
+    Token::parse(&log.bucket_token()?)
+}
+
+/// Lets the local segments below `end` go. An outdated manifest does not replace the token.
+fn set_uploaded(log: &mut Log, end: Offset, token: Option<Token>) -> Result<(), StorageError> {
+    if let Some(token) = token.filter(|_| end >= log.start()) {
+        log.set_bucket_token(end, &token.to_bytes());
+    }
+    log.set_uploaded_end(end)
+}
+
 /// A replica with its remote part.
 #[derive(Clone, Debug)]
 struct TieredReplica {
@@ -284,9 +310,11 @@ impl TieredReplica {
     fn publish(&self, manifest: Arc<Manifest>) -> Arc<Manifest> {
         let mut log = self.partition.log();
         let mut known = self.tier.manifest.lock();
-        let age = |it: &Manifest| (it.leader_epoch, it.revision);
+        // The epochs of a fork that this cluster does not know say nothing.
+        let forked_ms = log.config().tiering.forked_ms;
+        let age = |it: &Manifest| (it.forked_ms <= forked_ms, it.leader_epoch, it.revision);
         match &*known {
-            Some(known) if age(known) >= age(&manifest) => return known.clone(),
+            Some(known) if age(known) > age(&manifest) => return known.clone(),
             _ => *known = Some(manifest.clone()),
         }
         log.set_bucket_start(manifest.start());
@@ -303,7 +331,7 @@ impl TieredReplica {
         let _permit = self.tiering.manifest_requests.acquire().await;
         let (begun, start) = (Instant::now(), self.partition.log().start());
         let outcome = match Manifest::load(&self.tier.folder).await {
-            Ok(Some((manifest, _))) => Ok(self.publish(Arc::new(manifest))),
+            Ok(Some((manifest, _))) => self.own_branch(manifest).await.map(|it| self.publish(it)),
             Ok(None) if self.partition.log().relies_on_bucket() => {
                 Err(Manifest::missing(&self.tier.folder))
             }
@@ -315,6 +343,21 @@ impl TieredReplica {
         };
         *last = Some((begun, outcome.clone()));
         outcome
+    }
+
+    /// The manifest with the records that this log has given up, also if a copy of the cluster has
+    /// replaced them.
+    async fn own_branch(&self, mut manifest: Manifest) -> Result<Arc<Manifest>, RemoteError> {
+        let (token, local_start) = self.with_log(|replica| {
+            Ok::<_, StorageError>((token_of(&replica.log), replica.log.start()))
+        })?;
+        let folder = &self.tier.folder;
+        match Pages::new(folder).take_back(&mut manifest, token.as_ref(), local_start).await? {
+            Branch::Foreign if token.is_some_and(|token| token.end == local_start.get()) => {
+                Err(RemoteError::Foreign { url: folder.url().to_string(), local_start })
+            }
+            _ => Ok(Arc::new(manifest)),
+        }
     }
 
     fn crc_at(&self, offset: Offset) -> Result<Option<u32>, RemoteError> {

@@ -133,12 +133,23 @@ impl TieredReplica {
             let end = self.end_of_damage(&error, from).await;
             self.report_up_to(&error, &format!("cannot read offset {from}"), end);
             match error.is_damage() {
-                true => self.tier.damaged.lock().push((from, steady_ms())),
+                true => {
+                    *self.tier.unreadable.lock() = Some((from, error));
+                    self.tier.damaged.lock().push((from, steady_ms()));
+                }
                 false => tokio::time::sleep(RETRY).await,
             }
         }
         self.tier.loading.lock().remove(&from);
         self.partition.wake();
+    }
+
+    /// Forgets the damage that a consumer has met, once it is repaired or its records are deleted.
+    pub(super) async fn check_unreadable(&self) {
+        let Some((offset, _)) = self.tier.unreadable.lock().clone() else { return };
+        if !self.partition.log().is_remote(offset) || self.read(offset, (0, false)).await.is_ok() {
+            self.tier.unreadable.lock().take_if(|(last, _)| *last == offset);
+        }
     }
 
     /// The end of the segment or page that a read at `from` has found damaged.

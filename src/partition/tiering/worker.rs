@@ -35,6 +35,7 @@ pub(super) async fn run(replica: TieredReplica) {
             true => replica.lead(round % ROUNDS_PER_SWEEP == 0).await,
             false => replica.follow().await.map(|()| false),
         };
+        replica.check_unreadable().await;
         let pause = match done {
             Ok(has_more) => {
                 (failures, *tier.stall.lock()) = (0, None);
@@ -105,6 +106,10 @@ impl TieredReplica {
             (RemoteError::Missing { .. } | RemoteError::Damaged { .. }, None) => {
                 format!("; `klog dump-segment --verify {url}` lists the objects to bring back")
             }
+            (RemoteError::Foreign { local_start, .. }, _) => format!(
+                "; check klog.remote.url. {} gives up all records that are not on this disk",
+                trim(*local_start)
+            ),
             (RemoteError::Twin { .. }, _) => "; stop one of the two".to_owned(),
             _ => "; retrying".to_owned(),
         };

@@ -76,7 +76,10 @@ impl Checker {
                 self.verified.insert(key);
             }
         }
-        let all = segments.iter().chain(&manifest.entries).chain(&manifest.strays);
+        let all = segments
+            .iter()
+            .chain(&manifest.entries)
+            .chain(manifest.strays.iter().map(|it| &it.segment));
         self.named = all.map(|entry| entry.name.clone()).collect();
         self.manifest = manifest;
         Ok(())

@@ -132,3 +132,39 @@ fn kills_pauses_and_outages_lose_no_record() {
     let newest = raw.list("t", LARGEST_TIMESTAMP, -1);
     assert!(newest.offset >= 600 && newest.leader_epoch == 0, "{newest:?}");
 }
+
+#[test]
+fn original_disks_take_the_bucket_back_from_their_backup() {
+    let mut nodes = three_peers();
+    nodes.klog(&format!("topics create t -r 3 {SMALL_TOPIC}")).text();
+    let fill_and_stop = |nodes: &mut Nodes, numbers| {
+        produce(nodes, numbers);
+        (1..=3).for_each(|node| until_mostly_remote(nodes, node));
+        let read = nodes.klog("consume t -e").text();
+        (1..=3).for_each(|node| nodes.stop(node));
+        read
+    };
+    let start_all = |nodes: &mut Nodes| {
+        (1..=3).for_each(|node| start_peer(nodes, node));
+        (1..=3).for_each(|node| nodes.until_listening(node));
+        nodes.until_healthy();
+    };
+    fill_and_stop(&mut nodes, 0..100);
+    let others = [1, 2, 3].map(|node| (nodes.dir(node), nodes.back_up(node)));
+    let swap_disks = || {
+        for (own, other) in &others {
+            let aside = own.with_extension("aside");
+            for (from, to) in [(own, &aside), (other, own), (&aside, other)] {
+                fs::rename(from, to).unwrap();
+            }
+        }
+    };
+    start_all(&mut nodes);
+    fill_and_stop(&mut nodes, 100..300);
+    swap_disks();
+    start_all(&mut nodes);
+    assert_eq!(fill_and_stop(&mut nodes, 5000..5300), lines(0..100) + &lines(5000..5300));
+    swap_disks();
+    start_all(&mut nodes);
+    assert_eq!(fill_and_stop(&mut nodes, 300..400), lines(0..400));
+}

@@ -6,8 +6,9 @@ use std::process::Command;
 use harness::nodes::Nodes;
 use harness::raw::Raw;
 use harness::tiered::*;
+use harness::wait::until;
 
-use super::{bucket, start, with_records};
+use super::{bucket, start, until_uploaded, url, with_records};
 
 /// Copies the directory of node 1 to that of node 2.
 fn copy_node(nodes: &Nodes) {
@@ -35,6 +36,7 @@ fn records_after_a_restored_backup_replace_uploaded_ones() {
     let mut raw = start(&mut nodes, 1, "");
     raw.fill(100..300);
     raw.until_local_start(280);
+    until_uploaded(&mut raw, 290);
     nodes.stop(1);
 
     // The copy repeats the leader epoch and the offsets before it sees the bucket.
@@ -48,6 +50,79 @@ fn records_after_a_restored_backup_replace_uploaded_ones() {
     raw.until_local_start(180);
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..100) + &others);
     nodes.until_logged(2, "the leader lacks the uploaded records from offset 100 to 290");
+    let strays = format!("dump-segment --strays --records --format json {}", url(&nodes));
+    let strays = nodes.klog_alone(&strays).text();
+    assert!(strays.lines().count() == 190 && strays.contains(&value(289)), "{strays}");
+
+    // Each disk finds its own records again.
+    nodes.stop(2);
+    let mut raw = start(&mut nodes, 1, "");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..300));
+    raw.fill(300..350);
+    raw.until_local_start(330);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..350));
+    nodes.stop(1);
+    start(&mut nodes, 2, "");
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..100) + &others);
+}
+
+#[test]
+fn retention_of_a_backup_waits_for_the_operator() {
+    let (mut nodes, _) = with_records(100);
+    // The limit gets into the backup, and cannot act yet.
+    nodes.stop(1);
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    start(&mut nodes, 1, "");
+    nodes.klog("topics alter t -c retention.bytes=4000 --yes").text();
+    nodes.stop(1);
+    copy_node(&nodes);
+    let mut raw = start(&mut nodes, 1, "");
+    nodes.klog("topics alter t -c retention.bytes=-1").text();
+    fs::rename(nodes.path("away"), bucket(&nodes)).unwrap();
+    raw.fill(100..120);
+    until_uploaded(&mut raw, 110);
+    nodes.stop(1);
+
+    let mut raw = start(&mut nodes, 2, "");
+    raw.fill(100..150);
+    raw.until_local_start(130);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..150));
+    nodes.until_logged(2, "t-0 keeps retention.ms=-1 and retention.bytes=-1");
+    nodes.klog("topics alter t -c retention.bytes=4000 --yes").text();
+    until("retention deletes", || raw.offset_at(EARLIEST).ok().filter(|start| *start > 0));
+}
+
+#[test]
+fn trash_of_a_backup_spares_a_topic_that_has_returned() {
+    let (mut nodes, _) = with_records(100);
+    nodes.klog("topics delete t --yes").text();
+    nodes.stop(1);
+    copy_node(&nodes);
+    start(&mut nodes, 1, "");
+    nodes.klog("topics undelete t").text();
+    super::restore::until_copied(&nodes, "\"undeletes\":1");
+    nodes.stop(1);
+
+    start(&mut nodes, 2, "");
+    nodes.klog("topics delete t --purge --yes").text();
+    nodes.until_logged(2, "topic t left the trash after these metadata were copied");
+    nodes.klog(&format!("topics restore t --from {}", url(&nodes))).text();
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..90));
+}
+
+#[test]
+fn backup_brings_back_the_records_of_a_later_trim() {
+    let (mut nodes, _) = with_records(100);
+    nodes.stop(1);
+    copy_node(&nodes);
+    start(&mut nodes, 1, "");
+    nodes.klog("topics trim t --before 100 --yes").text();
+    nodes.stop(1);
+
+    let mut raw = start(&mut nodes, 2, "");
+    raw.fill(100..150);
+    raw.until_local_start(130);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(80..150));
 }
 
 #[test]
@@ -62,9 +137,8 @@ fn copy_beside_the_running_original_only_reads() {
     let mut copy = start(&mut nodes, 2, "");
     append_others(&nodes, 2, 50);
     nodes.until_logged(2, "one of the two is a copy");
-    let first = harness::wait::until("the copy reads the bucket", || {
-        copy.fetch_from(0, 5000).unwrap().first().cloned()
-    });
+    let first =
+        until("the copy reads the bucket", || copy.fetch_from(0, 5000).unwrap().first().cloned());
     assert_eq!((first, copy.offset_at(EARLIEST_LOCAL)), ((0, value(0)), Ok(80)));
     let mut purge = harness::checkout::klog();
     purge.args(["topics", "delete", "t", "--yes", "--purge", "-b", nodes.at(2)]);
@@ -115,5 +189,5 @@ fn objects_outlive_their_manifest_for_a_grace_period() {
     nodes.stop(1);
     assert!(first.exists());
     start(&mut nodes, 1, "");
-    harness::wait::until("the objects are deleted", || (!first.exists()).then_some(()));
+    until("the objects are deleted", || (!first.exists()).then_some(()));
 }

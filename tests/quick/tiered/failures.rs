@@ -211,6 +211,9 @@ fn damaged_object_is_reported_and_never_served() {
     }
     nodes.until_logged(1, &format!("{} is damaged", blocks[1].display()));
     nodes.until_logged(1, "`klog topics trim t -p 0 --before 20` gives up its segment");
+    assert!(!nodes.klog("doctor").ok);
+    nodes.klog("topics trim t --before 60 --yes").text();
+    until("the cluster is healthy", || nodes.klog("cluster").ok.then_some(()));
 }
 
 #[test]

@@ -12,7 +12,8 @@ use std::path::PathBuf;
 
 use harness::nodes::Nodes;
 use harness::raw::Raw;
-use harness::tiered::SMALL_TOPIC;
+use harness::tiered::{PENDING_UPLOAD, SMALL_TOPIC};
+use harness::wait::until;
 
 fn bucket(nodes: &Nodes) -> PathBuf {
     nodes.path("bucket")
@@ -48,7 +49,12 @@ fn with_records(count: i64) -> (Nodes, Raw) {
     nodes.klog(&format!("topics create t {SMALL_TOPIC}")).text();
     raw.fill(0..count);
     raw.until_local_start(count - 20);
+    until_uploaded(&mut raw, count - 10);
     (nodes, raw)
+}
+
+fn until_uploaded(raw: &mut Raw, end: i64) {
+    until("the segments are uploaded", || (raw.offset_at(PENDING_UPLOAD) == Ok(end)).then_some(()));
 }
 
 #[track_caller]

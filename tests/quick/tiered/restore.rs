@@ -6,14 +6,22 @@ use harness::nodes::Nodes;
 use harness::tiered::*;
 use harness::wait::until;
 
-use super::{assert_refused, bucket, start, url, with_records};
+use super::{assert_refused, bucket, start, until_uploaded, url, with_records};
 
-fn until_copied(nodes: &Nodes, text: &str) {
+pub fn until_copied(nodes: &Nodes, text: &str) {
     let has_text = |path: &std::path::PathBuf| {
         path.extension().is_some_and(|it| it == "json")
             && fs::read_to_string(path).is_ok_and(|it| it.contains(text))
     };
     until(text, || files_below(&bucket(nodes)).iter().any(has_text).then_some(()));
+}
+
+fn until_manifests(nodes: &Nodes, count: usize) -> Vec<std::path::PathBuf> {
+    until("each partition has a manifest", || {
+        let mut all = files_below(&bucket(nodes));
+        all.retain(|it| it.ends_with("partition.json"));
+        Some(all).filter(|all| all.len() == count)
+    })
 }
 
 #[test]
@@ -26,6 +34,7 @@ fn wiped_cluster_returns_with_records_and_groups() {
     ["\"behind\"", "\"ahead\"", "\"local\"", "\"empty\""]
         .iter()
         .for_each(|it| until_copied(&nodes, it));
+    until_manifests(&nodes, 3);
     nodes.wipe(1);
     let contents =
         |files: &[std::path::PathBuf]| Vec::from_iter(files.iter().map(|it| fs::read(it).unwrap()));
@@ -52,6 +61,7 @@ fn wiped_cluster_returns_with_records_and_groups() {
     assert_refused(&nodes, &restore, "topic t already exists");
     assert!(nodes.klog("topics configs t").text().contains("1500"));
     raw.fill(190..260);
+    until_uploaded(&mut raw, 250);
     raw.until_local_start(240);
     assert_eq!(raw.offset_at(FIRST_MS + 123), Ok(123));
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..260));
@@ -102,7 +112,7 @@ fn restored_topic_keeps_the_retention_of_the_old_brokers() {
         .klog(&format!("topics create t {}", SMALL_TOPIC.replace("-c retention.ms=-1", "")))
         .text();
     raw.fill(0..100);
-    raw.until_local_start(80);
+    until_uploaded(&mut raw, 90);
     until_copied(&nodes, "\"name\":\"t\"");
     nodes.wipe(1);
     let mut raw = start(&mut nodes, 2, "");
@@ -209,4 +219,35 @@ fn copied_topic_needs_no_old_folder() {
     start(&mut nodes, 2, "");
     assert!(end >= 80);
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..end));
+
+    // The copy is not in the way of the next restore.
+    until_copied(&nodes, "\"folders\":[\"t-");
+    nodes.wipe(2);
+    start(&mut nodes, 3, "");
+    nodes.klog(&format!("topics restore --all --from {}", url(&nodes))).text();
+    assert_eq!(nodes.klog("consume t -e").text(), lines(0..end));
+}
+
+#[test]
+fn restore_reports_lost_folders_and_an_older_manifest() {
+    let (mut nodes, mut raw) = with_records(50);
+    nodes.klog("topics create u -p 2 -c remote.storage.enable=true").text();
+    nodes.klog("topics create v -c remote.storage.enable=true").text();
+    let manifests = until_manifests(&nodes, 4);
+    let older = fs::read(&manifests[0]).unwrap();
+    raw.fill(50..100);
+    raw.until_local_start(80);
+    until_copied(&nodes, "\"v-");
+    nodes.wipe(1);
+    fs::write(&manifests[0], older).unwrap();
+    fs::remove_dir_all(manifests[2].parent().unwrap()).unwrap();
+    fs::remove_dir_all(manifests[3].ancestors().nth(2).unwrap()).unwrap();
+
+    let verified = nodes.klog_alone(&format!("dump-segment --verify {}", url(&nodes)));
+    assert!(!verified.ok && verified.stderr.contains("3 problems"), "{}", verified.stderr);
+    start(&mut nodes, 2, "");
+    let restored = nodes.klog(&format!("topics restore --all --copy --from {}", url(&nodes)));
+    for part in ["t-0 may lack uploaded", "u-1 may lack uploaded", "topic.json is missing"] {
+        assert!(!restored.ok && restored.stderr.contains(part), "{}", restored.stderr);
+    }
 }

@@ -49,6 +49,10 @@ pub struct Args {
     #[arg(long, conflicts_with_all = ["records", "index", "repair"])]
     pub deep: bool,
 
+    /// In a bucket: the records that a restored backup or an unclean election has taken out of the logs
+    #[arg(long, conflicts_with = "repair")]
+    pub strays: bool,
+
     /// Wait for new data until Ctrl-C or -n; with --batches and --records of one partition
     #[arg(long, conflicts_with_all = ["index", "stats", "verify", "repair"])]
     pub follow: bool,

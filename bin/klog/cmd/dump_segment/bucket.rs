@@ -25,6 +25,24 @@ struct Partition {
     manifest: Manifest,
 }
 
+impl Partition {
+    /// Each sequence of strays as a partition of its own.
+    fn strays(&self) -> Vec<Partition> {
+        let of_run = |entries: Vec<Entry>| {
+            let manifest = Manifest {
+                start: entries[0].base,
+                bytes: entries.iter().fold(0, |sum, it| sum.saturating_add(it.bytes)),
+                segments: entries.len() as u64,
+                entries,
+                ..Manifest::default()
+            };
+            let (topic, folder) = (self.topic.clone(), self.folder.clone());
+            Partition { topic, number: self.number, folder, manifest }
+        };
+        self.manifest.stray_runs().into_iter().map(of_run).collect()
+    }
+}
+
 /// The damaged or missing objects.
 #[derive(Default)]
 struct Damage(Vec<DamageRow>);
@@ -84,6 +102,11 @@ impl Damage {
 pub fn urls(args: &Args) -> anyhow::Result<Option<Vec<BucketUrl>>> {
     let texts = args.paths.iter().filter_map(|path| path.to_str());
     let texts = Vec::from_iter(texts.filter(|text| BucketUrl::is_meant(text)));
+    if texts.is_empty() && args.strays {
+        return Err(usage(
+            "--strays needs a bucket; on a disk, give the folder that ends with -stray",
+        ));
+    }
     if texts.is_empty() {
         return Ok(None);
     }
@@ -107,7 +130,13 @@ pub fn run(args: &Args, log: &LogArgs, urls: &[BucketUrl]) -> anyhow::Result<()>
         runtime.block_on(super::manifests::rebuild(args, &selected))?;
         return Damage::finish(damage.0.len());
     }
-    let partitions = runtime.block_on(load(selected, &mut damage))?;
+    let mut partitions = runtime.block_on(load(selected, &mut damage))?;
+    let with_strays = partitions.iter().filter(|it| !it.manifest.strays.is_empty()).count();
+    if args.strays {
+        partitions = partitions.iter().flat_map(Partition::strays).collect();
+    } else if with_strays > 0 {
+        note(format!("--strays shows further records of {}", count(with_strays, "partition")));
+    }
     if mode.verify {
         return runtime.block_on(verify(args, log, &partitions, damage));
     }
@@ -118,13 +147,14 @@ pub fn run(args: &Args, log: &LogArgs, urls: &[BucketUrl]) -> anyhow::Result<()>
     }
     let mut disk = BucketDisk::new(runtime.handle().clone());
     let mut of_files = Args { paths: Vec::new(), ..args.clone() };
-    for Partition { topic, number, folder, manifest } in partitions {
+    for (at, Partition { topic, number, folder, manifest }) in partitions.into_iter().enumerate() {
         let mut segments = runtime.block_on(Pages::new(&folder).all(&manifest))?;
         if let Some(offsets) = args.filters.offsets {
             segments.retain(|segment| offsets.from.is_none_or(|from| segment.end > from));
         }
-        let path =
-            PathBuf::from(format!("{}/{}-{number}", topic.folder.url(), topic.document.name));
+        let (url, name) = (topic.folder.url(), &topic.document.name);
+        let branch = if args.strays { format!("/strays-{at}") } else { String::new() };
+        let path = PathBuf::from(format!("{url}{branch}/{name}-{number}"));
         disk.add(path.clone(), folder, segments);
         of_files.paths.push(path);
     }
@@ -258,6 +288,7 @@ async fn verify(
     let total = partitions.iter().fold(0_u64, |sum, it| sum.saturating_add(it.manifest.bytes));
     let (progress, mut verified) = (Progress::bytes(wants_progress(log), Some(total)), 0_usize);
     for Partition { folder, manifest, .. } in partitions {
+        Manifest::check_is_current(folder).await.or_else(|error| damage.add(None, error))?;
         let (mut pages, mut segments, mut found) = (Pages::new(folder), Vec::new(), Vec::new());
         for entry in &manifest.entries {
             match pages.segments(entry, manifest.start).await {

@@ -1,11 +1,11 @@
 //! `klog topics restore`
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
 use anyhow::{Context as _, anyhow};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use klog_base::{ErrorCode, TopicName};
+use klog_base::TopicName;
 use klog_client::{
     Admin, ClusterDescription, CommittedOffset, ConfigResource, GroupOffsets, Isolation, NewTopic,
     OffsetSpec,
@@ -26,6 +26,8 @@ use crate::output::{Outcome, count, local_time, note};
 use crate::{cluster, values};
 
 const PARALLEL_REQUESTS: usize = 16;
+/// Ends the name of the folder of `--copy`.
+const COPIES: &str = "-restored";
 
 /// Bring tiered topics from a bucket into this cluster
 ///
@@ -92,6 +94,8 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let target = admin.describe_cluster().await.map_err(explain)?;
     let live = admin.list_topics().await.map_err(explain)?;
+    let names: HashMap<_, _> =
+        live.iter().map(|topic| (topic.name.as_str(), &topic.name)).collect();
     let live = HashSet::from_iter(live.iter().map(|topic| topic.id.to_string()));
     let topics = choose(&args, &catalog, &target.cluster_id, &live)?;
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
@@ -109,6 +113,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let replicas =
             args.replication_factor.unwrap_or(topic.document.replication_factor.min(brokers));
         let restored = async {
+            if let Some(name) = names.get(topic.document.name.as_str()) {
+                return Err(in_the_way(&admin, name, offsets).await);
+            }
+            check_manifests(topic, &mut outcome).await?;
             let copy = match copies.as_ref().filter(|_| !args.change.dry_run) {
                 Some(folder) => Some(copy(&admin, topic, replicas, folder).await?),
                 None => None,
@@ -131,6 +139,42 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     outcome.finish()
 }
 
+/// The error for a name that is taken. An interrupted restore may have left groups out.
+async fn in_the_way(admin: &Admin, name: &TopicName, offsets: &[GroupOffset]) -> anyhow::Error {
+    let groups = Vec::from_iter(BTreeSet::from_iter(offsets.iter().map(|it| it.group.clone())));
+    let mut found = admin.list_group_offsets(&groups, false).await;
+    found.retain(|(_, it)| it.as_ref().is_ok_and(|it| it.keys().all(|(topic, _)| topic != name)));
+    let lacking = Vec::from_iter(found.iter().map(|(group, _)| group.as_str())).join(", ");
+    let error = match lacking.is_empty() {
+        true => anyhow!("topic {name} already exists"),
+        false => {
+            anyhow!("topic {name} already exists, without the offsets of these groups: {lacking}")
+        }
+    };
+    advise(
+        error,
+        "an earlier restore or a client has created it. `klog topics describe` shows its offsets; a new restore needs the name free",
+    )
+}
+
+/// Reports the partitions whose manifest is gone or outdated. The others return all the same.
+async fn check_manifests(topic: &FoundTopic, outcome: &mut Outcome) -> anyhow::Result<()> {
+    let check = async |at| (at, Manifest::check_is_current(&topic.partition(at)).await);
+    let mut checks =
+        stream::iter(0..topic.document.partitions).map(check).buffered(PARALLEL_REQUESTS);
+    let (name, url) = (&topic.document.name, klog_base::quoted(topic.folder.url().to_string()));
+    while let Some((at, checked)) = checks.next().await {
+        match checked {
+            Err(error) if error.is_damage() => outcome.failed(advise(
+                anyhow!(error).context(format!("{name}-{at} may lack uploaded records")),
+                format!("`klog dump-segment --repair --in-place {url} -p {at}` adds intact segments for the next restore"),
+            )),
+            checked => checked?,
+        }
+    }
+    Ok(())
+}
+
 /// The folder beside this cluster's own. Its brokers only read there, as in any source of a restore.
 async fn folder_for_copies(
     admin: &Admin,
@@ -142,7 +186,7 @@ async fn folder_for_copies(
     let configs = configs.transpose().map_err(explain)?.unwrap_or_default();
     let url = settings::value(&configs, "klog.remote.url").and_then(|it| BucketUrl::parse(it).ok());
     let url = url.context("the brokers have no klog.remote.url to copy the records to")?;
-    Ok(cluster_folder(&args.bucket.open(&url)?, &format!("{}-restored", target.cluster_id)))
+    Ok(cluster_folder(&args.bucket.open(&url)?, &format!("{}{COPIES}", target.cluster_id)))
 }
 
 async fn copy(
@@ -187,6 +231,11 @@ fn choose<'a>(
             klog_base::quoted(args.from.to_string())
         );
         return Err(advise(error, hint));
+    }
+    // The topic that continues a copy has its records too.
+    let is_copy = |topic: &&FoundTopic| topic.cluster.url().name().ends_with(COPIES);
+    for found in by_name.values_mut().filter(|found| !found.iter().all(is_copy)) {
+        found.retain(|topic| !is_copy(topic));
     }
     let only = |(name, found): (&str, Vec<&'a FoundTopic>)| match found[..] {
         [only] => Ok(only),
@@ -364,10 +413,6 @@ async fn create(
     let created = admin.create_topics(&[new], dry_run).await.map_err(explain)?;
     match created.into_iter().find_map(|(_, created)| created.err()) {
         None => Ok(()),
-        Some(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => Err(advise(
-            anyhow!("topic {name} already exists"),
-            "an earlier restore or a client has created it. `klog topics describe` shows its offsets; a new restore needs the name free",
-        )),
         Some(error) => Err(explain(error).context(format!("cannot restore topic {name}"))),
     }
 }

@@ -108,7 +108,9 @@ async fn commit(
         _ => None,
     };
     let (broker, is_of_trash) = (node.config.clone(), of_trash.is_some());
-    let command = of_trash.unwrap_or(Command::AlterConfigs { scope, changes, replace, broker });
+    let now = node.os.clock.now();
+    let command =
+        of_trash.unwrap_or(Command::AlterConfigs { scope, changes, replace, broker, now });
     if validate_only {
         command.decide(&node.image())?;
         return Ok(());
