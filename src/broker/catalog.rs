@@ -83,6 +83,11 @@ pub fn start(node: &Arc<Node>) {
     tiering.spawn(catalog.run());
 }
 
+/// Whether the bucket knows of a later life of a topic that these metadata have discarded.
+fn has_returned(stored: &TopicDocument, entry: Tiered<'_>) -> bool {
+    stored.undeletes > entry.undeletes() || entry.is_discarded_before_fork() && !stored.is_deleted
+}
+
 /// The documents as this node has written them.
 struct Catalog {
     node: Arc<Node>,
@@ -193,7 +198,7 @@ impl Catalog {
                 {
                     match TopicDocument::load(&folder).await {
                         Err(error) if error.is_damage() => continue,
-                        Ok(stored) if stored.undeletes > entry.undeletes() => continue,
+                        Ok(stored) if has_returned(&stored, entry) => continue,
                         stored => TopicDocument { is_deleted: true, ..stored? },
                     }
                 }
@@ -240,11 +245,11 @@ impl Catalog {
             let folder = self.folder_of(entry);
             let has_returned = match TopicDocument::load(&folder).await {
                 Err(error) if error.is_damage() => false,
-                stored => stored?.undeletes > entry.undeletes(),
+                stored => has_returned(&stored?, entry),
             };
             if has_returned && !emptied.contains(&entry.id) {
                 tracing::warn!(
-                    "topic {0} left the trash after these metadata were copied, so its objects stay; `klog topics restore {0} --from {1}` brings it back",
+                    "topic {0} was in use after these metadata were copied, so its objects stay; `klog topics restore {0} --from {1}` brings it back",
                     entry.name(),
                     quoted(folder.url().to_string())
                 );

@@ -191,8 +191,8 @@ filled_by_rows! {
         pub source_partitions: i32,
         /// The time of the last fork of the metadata in the topic's life, or 0.
         pub forked_ms: i64,
-        /// The time of the last change of the retention in the metadata, or 0.
-        pub retention_set_ms: i64,
+        /// The times at which the metadata got `retention.ms` and `retention.bytes`, or 0.
+        pub retention_set_ms: (i64, i64),
     }
 }
 

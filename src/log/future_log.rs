@@ -61,7 +61,7 @@ impl Log {
         self.appended_bytes = current.appended_bytes;
         self.bucket = BucketState {
             is_marked: false,
-            token_end: None,
+            token_at: None,
             uploaded_end: Offset::ZERO,
             ..current.bucket
         };

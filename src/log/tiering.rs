@@ -39,8 +39,8 @@ pub(super) struct BucketState {
     /// The last leader epoch in which this replica has fenced earlier leaders.
     pub opened_in: Option<LeaderEpoch>,
     pub is_marked: bool,
-    /// The uploaded end whose token this process has written.
-    pub token_end: Option<Offset>,
+    /// The start and the uploaded end at which this process has written a token.
+    pub token_at: Option<(Option<Offset>, Offset)>,
 }
 
 /// The part of a sealed segment that the bucket lacks. All of its transactions are decided.
@@ -128,10 +128,11 @@ impl Log {
 
     /// Remembers the segment that has the last record below `end`. Blocking.
     pub fn set_bucket_token(&mut self, end: Offset, token: &[u8]) {
-        if self.bucket.token_end != Some(end) {
+        let at = (self.bucket.start, end);
+        if self.bucket.token_at != Some(at) {
             // A full disk gets room only if its uploaded segments can go without a token.
             let written = self.os.disk.write(&self.folder.join(BUCKET_MARK), token);
-            self.bucket.token_end = written.is_ok().then_some(end);
+            self.bucket.token_at = written.is_ok().then_some(at);
         }
     }
 

@@ -119,7 +119,7 @@ impl Log {
     fn begin_truncation(&mut self, end: Offset) -> Result<(), StorageError> {
         self.truncations.increment();
         self.bucket.uploaded_end = self.bucket.uploaded_end.min(end);
-        self.bucket.token_end = None;
+        self.bucket.token_at = None;
         self.verifications.clear();
         self.checkpoints.as_ref().map_or(Ok(()), |checkpoints| {
             checkpoints.truncate(&*self.os.disk, &self.partition, end)

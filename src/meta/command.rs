@@ -146,7 +146,8 @@ impl Command {
             }
             Command::AlterConfigs { scope, changes, replace, broker, now } => {
                 let mut records = alter_configs(image, broker, scope, changes, *replace)?;
-                records.extend(super::tiering::note_retention(
+                records.extend(super::tiering::note_enabled(image, &records, *now));
+                records.extend(super::tiering::note_request(
                     image,
                     scope,
                     (changes, *replace),

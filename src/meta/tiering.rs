@@ -24,8 +24,12 @@ const NAME: &str = "name";
 const SOURCE: &str = "source";
 const SOURCE_PARTITIONS: &str = "source.partitions";
 const DISCARDED: &str = "discarded";
+/// A value of [`DISCARDED`].
+const BEFORE_FORK: &str = "before.fork";
 const FORKED: &str = "forked.ms";
-const RETENTION_SET: &str = "retention.set.ms";
+/// The configs that limit a topic, and the fields with the times at which they were set.
+const LIMITS: [(&str, &str); 2] =
+    [("retention.ms", "retention.ms.set.ms"), ("retention.bytes", "retention.bytes.set.ms")];
 const UNDELETES: &str = "undeletes";
 
 /// The features in the registration of a node with this configuration.
@@ -61,14 +65,19 @@ impl<'a> Tiered<'a> {
         self.number(FORKED)
     }
 
-    /// The time of the last change of the topic's retention or of its default, or 0.
-    pub fn retention_set_ms(&self) -> i64 {
-        self.number(RETENTION_SET)
+    /// The times at which the topic got or inherited `retention.ms` and `retention.bytes`, or 0.
+    pub fn retention_set_ms(&self) -> (i64, i64) {
+        LIMITS.map(|(_, field)| self.number(field)).into()
     }
 
     /// How often the topic has returned from the trash.
     pub fn undeletes(&self) -> i64 {
         self.number(UNDELETES)
+    }
+
+    /// Whether another branch may have used the folder since the topic was discarded.
+    pub fn is_discarded_before_fork(&self) -> bool {
+        self.fields.get(DISCARDED).is_some_and(|it| it == BEFORE_FORK)
     }
 
     fn number(&self, field: &str) -> i64 {
@@ -199,28 +208,55 @@ pub(super) fn set_discarded(image: &Image, id: TopicId, is_discarded: bool) -> V
 }
 
 pub(super) fn note_fork(image: &Image, now: Millis) -> Vec<MetadataRecord> {
-    image.tiered_topics().flat_map(|entry| entry.raise(image, FORKED, now.0)).collect()
+    let note = |entry: Tiered<'_>| {
+        let mark = (DISCARDED.to_owned(), entry.is_discarded().then(|| BEFORE_FORK.to_owned()));
+        [entry.raise(image, FORKED, now.0), change_configs(image, &resource(entry.id), &[mark])]
+    };
+    image.tiered_topics().flat_map(note).flatten().collect()
 }
 
-/// Dates a request that may change the retention of tiered topics. One that repeats a value counts too:
+/// Dates the limits of tiered topics that an accepted request sets. One that repeats a value counts too:
 /// an operator confirms the retention of a backup with it.
-pub(super) fn note_retention(
+pub(super) fn note_request(
     image: &Image,
     scope: &ConfigScope,
     (changes, replace): (&[(String, ConfigOp)], bool),
     now: Millis,
 ) -> Vec<MetadataRecord> {
-    let keys = ["retention.ms", "retention.bytes", "cleanup.policy"];
-    let is_limit = |(key, _): &(String, ConfigOp)| keys.contains(&key.trim_start_matches("log."));
-    let entries = match scope {
-        _ if !replace && !changes.iter().any(is_limit) => Vec::new(),
-        ConfigScope::Topic(name) => {
-            Vec::from_iter(image.topic(name).and_then(|topic| image.tiered(topic.id)))
+    let sets =
+        |key: &str| replace || changes.iter().any(|it| it.0.trim_start_matches("log.") == key);
+    let applies = |entry: &Tiered<'_>, key: &str| match scope {
+        ConfigScope::Topic(name) => entry.name() == name,
+        ConfigScope::Broker(_) => {
+            let own = image.configs(&ConfigResource::topic(entry.name()));
+            own.is_none_or(|own| !own.contains_key(key))
         }
-        ConfigScope::Broker(_) => image.tiered_topics().collect(),
-        ConfigScope::Group(_) | ConfigScope::ClientMetrics(_) => Vec::new(),
+        ConfigScope::Group(_) | ConfigScope::ClientMetrics(_) => false,
     };
-    entries.iter().flat_map(|entry| entry.raise(image, RETENTION_SET, now.0)).collect()
+    let mut records = Vec::new();
+    for (key, field) in LIMITS.into_iter().filter(|(key, _)| sets(key)) {
+        let entries = image.tiered_topics().filter(|entry| applies(entry, key));
+        records.extend(entries.flat_map(|entry| entry.raise(image, field, now.0)));
+    }
+    records
+}
+
+/// Dates the entries that these records make for existing topics. A backup from before that may find
+/// the topic's folder in use, and so is a fork of its own there.
+pub(super) fn note_enabled(
+    image: &Image,
+    records: &[MetadataRecord],
+    now: Millis,
+) -> Vec<MetadataRecord> {
+    let new_entry = |record: &MetadataRecord| match record {
+        MetadataRecord::Config(it) if *it.name == *NAME => {
+            id_in(&ConfigResource::topic(&it.resource_name))
+        }
+        _ => None,
+    };
+    let date = [(FORKED.to_owned(), Some(now.0.to_string()))];
+    let ids = records.iter().filter_map(new_entry);
+    ids.flat_map(|id| change_configs(image, &resource(id), &date)).collect()
 }
 
 /// Removes the entry of a topic whose objects are deleted.

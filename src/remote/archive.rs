@@ -13,8 +13,8 @@ use super::folder::document;
 use super::manifest::{MANIFEST, PAGE, is_own_name, new_name};
 use super::segment::write_filler;
 use super::{
-    Branch, Condition, Entry, Limits, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex,
-    Token, Version,
+    Branch, Condition, Entry, Limits, Lineage, Manifest, Pages, RemoteError, RemoteFolder,
+    SegmentIndex, Version,
 };
 use klog_base::{LeaderEpoch, Millis, Offset, quoted};
 use klog_os::Os;
@@ -63,19 +63,7 @@ pub struct LocalLog {
     pub gives_up_bucket: bool,
     /// The folder of the topic that a restored topic continues, and the number of the partition.
     pub source: Option<(String, i32)>,
-    pub token: Option<Token>,
-    /// The time of the last fork in the leader's metadata, or 0.
-    pub forked_ms: i64,
-    /// The time at which the leader's process started.
-    pub started_ms: i64,
-}
-
-impl LocalLog {
-    /// Whether the manifest is from a fork that the operator has left, to return to this log's disk.
-    /// A process that starts after a fork of its own cluster knows that fork.
-    fn outlives_fork_of(&self, manifest: &Manifest) -> bool {
-        self.forked_ms < manifest.forked_ms && manifest.forked_ms < self.started_ms
-    }
+    pub lineage: Lineage,
 }
 
 /// The limits of both tiers together. -1: no limit.
@@ -138,7 +126,7 @@ impl Archive {
 
     fn is_fenced_by(&self, manifest: &Manifest, local: &LocalLog) -> bool {
         manifest.leader_epoch > self.epoch.get()
-            && (self.has_written || !local.outlives_fork_of(manifest))
+            && (self.has_written || !local.lineage.outlives(manifest))
             && !self.has(Sabotage::IgnoresEpoch)
     }
 
@@ -166,11 +154,11 @@ impl Archive {
             None => (self.first_manifest(local).await?, Condition::Absent),
         };
         let url = self.folder.url().clone();
-        let branch = self.pages.take_back(&mut manifest, local.token.as_ref(), local.start).await?;
+        let branch = self.pages.take_back(&mut manifest, &local.lineage, local.start).await?;
         let strays = manifest.strays.len();
         // Another branch has deleted these records, and a backup is restored to get them back.
-        let is_revived =
-            manifest.forked_ms != local.forked_ms && local.start < manifest.start().min(local.end);
+        let is_revived = manifest.forked_ms != local.lineage.forked_ms
+            && local.start < manifest.start().min(local.end);
         if !local.awaits_bucket && !self.has(Sabotage::KeepsDiverged) {
             let end = if self.has_written { local.end } else { local.epoch_start };
             let offsets = (local.start, end.max(local.start));
@@ -184,7 +172,7 @@ impl Archive {
             let common = if is_revived { local.start } else { common };
             self.pages.cut(&mut manifest, common.get()).await?;
         }
-        manifest.forked_ms = local.forked_ms;
+        manifest.forked_ms = local.lineage.forked_ms;
         let lost = manifest.end()..local.start;
         // A log that has given records up to the bucket has met an outdated manifest instead.
         let is_lost = !lost.is_empty() && !local.relies_on_bucket;
@@ -203,9 +191,9 @@ impl Archive {
             manifest.start = local.start.get();
         }
         let manifest = self.write(manifest, condition).await?;
-        if let Branch::TakenBack(from) = branch {
+        if branch == Branch::TakenBack {
             tracing::warn!(
-                "a copy of the cluster has changed {url} from offset {from} on; this log has its own records back, and those of the copy are strays"
+                "a copy of the cluster has changed {url}; this log has its own records back, and those of the copy are strays"
             );
         }
         if let Some((first, last)) = manifest.strays.get(strays).zip(manifest.strays.last()) {
@@ -251,7 +239,7 @@ impl Archive {
         Ok(Manifest {
             revision,
             known_end: end,
-            retention_set_ms: 0,
+            retention_set_ms: (0, 0),
             strays: Vec::new(),
             ..manifest
         })
@@ -375,25 +363,32 @@ impl Archive {
         Ok(manifest)
     }
 
-    /// Commits the limits that a restore has to bring, if they have changed. `set_ms` is their time in
-    /// the metadata. Returns the total retention to apply: metadata from a backup cannot shorten a
-    /// retention that was set after them.
+    /// Commits the limits that a restore has to bring, if they have changed. `set_ms` has the times of
+    /// the total ones in the metadata. Returns the total retention to apply: metadata from a backup cannot
+    /// shorten a limit that was set after them.
     pub async fn note_limits(
         &mut self,
         own: Limits,
-        set_ms: i64,
+        set_ms: (i64, i64),
     ) -> Result<(i64, i64), RemoteError> {
         let manifest = self.manifest()?;
-        if let Some(newer) = manifest.limits.filter(|_| manifest.retention_set_ms > set_ms) {
-            let longer = |a: i64, b: i64| if a.min(b) < 0 { -1 } else { a.max(b) };
-            return Ok((longer(own.total.0, newer.total.0), longer(own.total.1, newer.total.1)));
-        }
-        let (limits, retention_set_ms) = (Some(own), set_ms);
-        if (manifest.limits, manifest.retention_set_ms) != (limits, retention_set_ms) {
+        let (stored, stored_ms) = (manifest.limits.unwrap_or(own).total, manifest.retention_set_ms);
+        let choose = |own: i64, stored: i64, is_outdated: bool| match is_outdated {
+            true if own.min(stored) < 0 => -1,
+            true => own.max(stored),
+            false => own,
+        };
+        let total = (
+            choose(own.total.0, stored.0, set_ms.0 < stored_ms.0),
+            choose(own.total.1, stored.1, set_ms.1 < stored_ms.1),
+        );
+        let limits = Some(Limits { total, ..own });
+        let retention_set_ms = (set_ms.0.max(stored_ms.0), set_ms.1.max(stored_ms.1));
+        if (manifest.limits, stored_ms) != (limits, retention_set_ms) {
             self.commit(Manifest { limits, retention_set_ms, ..Manifest::clone(&manifest) })
                 .await?;
         }
-        Ok(own.total)
+        Ok(total)
     }
 
     /// Drops the segments and strays that retention no longer keeps.
@@ -402,9 +397,9 @@ impl Archive {
             limits.ms >= 0 && limits.now.0.saturating_sub(segment.newest_ms) > limits.ms
         };
         let manifest = self.manifest()?;
-        if manifest.strays.iter().any(|stray| is_old(&stray.segment)) {
-            let mut without = Manifest::clone(&manifest);
-            without.strays.retain(|stray| !is_old(&stray.segment));
+        let mut without = Manifest::clone(&manifest);
+        without.expire_strays(is_old);
+        if without.strays.len() < manifest.strays.len() {
             self.needs_sweep = true;
             self.commit(without).await?;
         }

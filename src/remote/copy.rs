@@ -33,19 +33,30 @@ async fn copy_partition(from: &RemoteFolder, to: &RemoteFolder) -> Result<(), Re
     let mut entries = Vec::new();
     for listed in &manifest.entries {
         for segment in pages.segments(listed, manifest.start).await? {
-            let (source, target) = (segment.folder(from)?, to.join(&segment.name));
-            let index = SegmentIndex::load(&source, &segment).await?;
-            for blocks in index.blocks.chunks(PARALLEL_OBJECTS) {
-                let copy = async |block: &BlockInfo| {
-                    target.put(&block.name(), block.load(&source).await?).await
-                };
-                try_join_all(Vec::from_iter(blocks.iter().map(copy))).await?;
-            }
-            target.put(INDEX, source.get(INDEX).await?).await?;
-            // A restore takes no producer states.
-            entries.push(Entry { source: None, has_snapshot: false, ..segment });
+            entries.push(copy_segment(segment, from, to).await?);
         }
     }
-    let copied = Manifest { entries, strays: Vec::new(), ..manifest };
+    let mut strays = manifest.strays.clone();
+    for stray in &mut strays {
+        stray.segment = copy_segment(stray.segment.clone(), from, to).await?;
+    }
+    let copied = Manifest { entries, strays, ..manifest };
     to.write(MANIFEST, &copied, Condition::Always).await.map(drop)
+}
+
+async fn copy_segment(
+    segment: Entry,
+    from: &RemoteFolder,
+    to: &RemoteFolder,
+) -> Result<Entry, RemoteError> {
+    let (source, target) = (segment.folder(from)?, to.join(&segment.name));
+    let index = SegmentIndex::load(&source, &segment).await?;
+    for blocks in index.blocks.chunks(PARALLEL_OBJECTS) {
+        let copy =
+            async |block: &BlockInfo| target.put(&block.name(), block.load(&source).await?).await;
+        try_join_all(Vec::from_iter(blocks.iter().map(copy))).await?;
+    }
+    target.put(INDEX, source.get(INDEX).await?).await?;
+    // A restore takes no producer states.
+    Ok(Entry { source: None, has_snapshot: false, ..segment })
 }

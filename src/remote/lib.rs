@@ -39,7 +39,7 @@ mod tests;
 mod verify;
 
 pub use archive::{Archive, ArchiveRules, LocalLog, Retention, Sabotage};
-pub use branches::{Branch, Stray, Token};
+pub use branches::{Branch, Lineage, Stray, Token};
 pub use claim::Claim;
 pub use disk::BucketDisk;
 pub use error::RemoteError;

@@ -162,9 +162,9 @@ pub struct Manifest {
     /// The limits that the leader applies, also those that the topic inherits from the broker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limits: Option<Limits>,
-    /// The time at which the metadata got these limits, or 0.
+    /// The times at which the metadata got the two total limits, or 0.
     #[serde(default)]
-    pub retention_set_ms: i64,
+    pub retention_set_ms: (i64, i64),
     /// The time of the last fork that the leader knows, or 0.
     #[serde(default)]
     pub forked_ms: i64,

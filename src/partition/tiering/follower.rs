@@ -55,8 +55,10 @@ impl TieredReplica {
         };
         let (mut pages, crc_at) = (Pages::new(&self.tier.folder), |offset| self.crc_at(offset));
         let end = pages.common_end(&manifest, offsets, &epochs, crc_at).await?;
-        // Only a common record proves that the segment is this log's.
-        let token = pages.token(&manifest, end).await?.filter(|_| end > offsets.0);
+        // The segment is this log's if they have a record in common, or if its leader says so.
+        let is_own =
+            end > offsets.0 || manifest.leader_epoch == self.partition.leader_epoch().get();
+        let token = pages.token(&manifest, end).await?.filter(|_| is_own);
         self.with_log(|replica| match truncations.is_outdated() || replica.leader().is_some() {
             true => Ok(()),
             false => set_uploaded(&mut replica.log, end, token),
@@ -80,7 +82,7 @@ impl TieredReplica {
         }
         let last = Pages::new(folder).find(&manifest, local_start.get() - 1).await?;
         let start = last.as_ref().map_or(local_start, |last| Offset::new(last.end));
-        let token = last.as_ref().map(|last| Token::of(last, start));
+        let token = last.as_ref().map(|last| Token::of(&manifest, Some(last), start));
         let snapshot = match last.filter(|last| last.source.is_none()) {
             Some(last) => last.snapshot(folder).await,
             None => Ok(None),

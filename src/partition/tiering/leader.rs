@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use futures_util::future::try_join_all;
 use tokio::sync::{MappedMutexGuard, MutexGuard};
 
-use super::{TieredReplica, Tiering, set_uploaded, token_of};
+use super::{TieredReplica, Tiering, set_uploaded};
 use crate::local::Partition;
 use crate::retention::DeletionReport;
 use klog_base::{LeaderEpoch, Offset, millis};
@@ -136,9 +136,7 @@ impl TieredReplica {
                 relies_on_bucket: log.relies_on_bucket(),
                 gives_up_bucket: false,
                 source: source.map(|source| (source, number)),
-                token: token_of(log),
-                forked_ms: tiering.forked_ms,
-                started_ms: self.tiering.started.0,
+                lineage: self.tiering.lineage(log),
             }))
         });
         local?.ok_or(RemoteError::Outdated)
@@ -147,8 +145,9 @@ impl TieredReplica {
     /// Applies a manifest that this leader has committed to its log.
     fn committed(&self, epoch: LeaderEpoch, manifest: Arc<Manifest>) -> Result<(), RemoteError> {
         self.publish(manifest.clone());
-        let last = manifest.entries.last().filter(|last| !last.is_page);
-        let token = last.map(|last| Token::of(last, manifest.end()));
+        let last = manifest.entries.last();
+        let token =
+            last.is_none_or(|it| !it.is_page).then(|| Token::of(&manifest, last, manifest.end()));
         self.with_log(|replica| match replica.leader_epoch() == epoch {
             true => set_uploaded(&mut replica.log, manifest.end(), token),
             false => Ok(()),

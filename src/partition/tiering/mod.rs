@@ -23,12 +23,14 @@ pub use self::reads::RemoteOffset;
 use super::local::Partition;
 use super::partitions::{Partitions, Slot};
 use klog_base::{Counter, LeaderEpoch, Millis, Offset};
-use klog_config::{BrokerConfig, RemoteConfig};
+use klog_config::{BrokerConfig, RemoteConfig, Topology};
 use klog_log::{Log, StorageError};
 use klog_meta::Image;
 use klog_os::{Os, Tasks};
 use klog_remote::catalog::{cluster_folder, topic_folder};
-use klog_remote::{Archive, Branch, Manifest, Pages, Reader, RemoteError, RemoteFolder, Token};
+use klog_remote::{
+    Archive, Branch, Lineage, Manifest, Pages, Reader, RemoteError, RemoteFolder, Token,
+};
 use klog_replica::ReplicationQuota;
 
 /// As that of the pool for heavy requests.
@@ -71,6 +73,7 @@ pub struct Tiering {
     pub stats: TieringStats,
     config: RemoteConfig,
     started: Millis,
+    is_alone: bool,
     os: Os,
     tasks: Tasks,
     partitions: Arc<Partitions>,
@@ -149,6 +152,7 @@ impl Tiering {
             stats: TieringStats::default(),
             config: config.remote.clone(),
             started: os.clock.now(),
+            is_alone: config.topology() == Topology::Standalone,
             os: os.clone(),
             tasks: tasks.clone(),
             partitions,
@@ -256,6 +260,16 @@ impl Tiering {
         Ok(partition.tier.lock().get_or_insert_with(start).clone())
     }
 
+    /// Blocking.
+    fn lineage(&self, log: &Log) -> Lineage {
+        Lineage {
+            token: log.bucket_token().and_then(|mark| Token::parse(&mark)),
+            forked_ms: log.config().tiering.forked_ms,
+            started_ms: self.started.0,
+            is_alone: self.is_alone,
+        }
+    }
+
     fn replica(self: &Arc<Tiering>, partition: &Arc<Partition>, tier: &Arc<Tier>) -> TieredReplica {
         TieredReplica { tiering: self.clone(), partition: partition.clone(), tier: tier.clone() }
     }
@@ -285,13 +299,10 @@ impl Partition {
     }
 }
 
-fn token_of(log: &Log) -> Option<Token> {
-    Token::parse(&log.bucket_token()?)
-}
-
 /// Lets the local segments below `end` go. An outdated manifest does not replace the token.
 fn set_uploaded(log: &mut Log, end: Offset, token: Option<Token>) -> Result<(), StorageError> {
-    if let Some(token) = token.filter(|_| end >= log.start()) {
+    let has_uploads = |token: &Token| token.start < token.end || log.bucket_token().is_some();
+    if let Some(token) = token.filter(|token| end >= log.start() && has_uploads(token)) {
         log.set_bucket_token(end, &token.to_bytes());
     }
     log.set_uploaded_end(end)
@@ -310,9 +321,12 @@ impl TieredReplica {
     fn publish(&self, manifest: Arc<Manifest>) -> Arc<Manifest> {
         let mut log = self.partition.log();
         let mut known = self.tier.manifest.lock();
-        // The epochs of a fork that this cluster does not know say nothing.
+        // The epochs of a copy say nothing: of an unknown fork, or of a single node.
         let forked_ms = log.config().tiering.forked_ms;
-        let age = |it: &Manifest| (it.forked_ms <= forked_ms, it.leader_epoch, it.revision);
+        let epoch = |it: &Manifest| {
+            (it.forked_ms <= forked_ms && !self.tiering.is_alone).then_some(it.leader_epoch)
+        };
+        let age = |it: &Manifest| (epoch(it), it.revision);
         match &*known {
             Some(known) if age(known) > age(&manifest) => return known.clone(),
             _ => *known = Some(manifest.clone()),
@@ -348,12 +362,14 @@ impl TieredReplica {
     /// The manifest with the records that this log has given up, also if a copy of the cluster has
     /// replaced them.
     async fn own_branch(&self, mut manifest: Manifest) -> Result<Arc<Manifest>, RemoteError> {
-        let (token, local_start) = self.with_log(|replica| {
-            Ok::<_, StorageError>((token_of(&replica.log), replica.log.start()))
+        let (lineage, local_start) = self.with_log(|replica| {
+            Ok::<_, StorageError>((self.tiering.lineage(&replica.log), replica.log.start()))
         })?;
         let folder = &self.tier.folder;
-        match Pages::new(folder).take_back(&mut manifest, token.as_ref(), local_start).await? {
-            Branch::Foreign if token.is_some_and(|token| token.end == local_start.get()) => {
+        match Pages::new(folder).take_back(&mut manifest, &lineage, local_start).await? {
+            Branch::Foreign
+                if lineage.token.is_some_and(|token| token.end == local_start.get()) =>
+            {
                 Err(RemoteError::Foreign { url: folder.url().to_string(), local_start })
             }
             _ => Ok(Arc::new(manifest)),

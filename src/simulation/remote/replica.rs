@@ -14,7 +14,7 @@ use klog_log::{FileCache, Log, RecoveryStart};
 use klog_os::Os;
 use klog_os::sim::SimOs;
 use klog_remote::{
-    Archive, ArchiveRules, LocalLog, Manifest, Pages, RemoteError, RemoteFolder, Retention, Token,
+    Archive, ArchiveRules, LocalLog, Manifest, Pages, RemoteError, RemoteFolder, Retention,
     write_segment,
 };
 
@@ -95,12 +95,8 @@ fn crc_at(log: &RefCell<Log>, offset: Offset) -> Result<Option<u32>, RemoteError
     Ok(read.data().expect("this process wrote all records"))
 }
 
-fn delete_uploaded(log: &RefCell<Log>, (manifest, end): (&Manifest, Offset), now: Millis) {
+fn delete_uploaded(log: &RefCell<Log>, end: Offset, now: Millis) {
     let mut log = log.borrow_mut();
-    let last = manifest.entries_from(end.get() - 1).first().filter(|it| !it.is_page);
-    if let Some(last) = last.filter(|_| end > log.start().max(manifest.start())) {
-        log.set_bucket_token(end, &Token::of(last, end).to_bytes());
-    }
     log.set_uploaded_end(end)
         .and_then(|()| log.enforce_retention(now, 100))
         .expect("the disk works");
@@ -122,7 +118,7 @@ async fn follow(log: Rc<RefCell<Log>>, shared: Rc<Shared>) {
         let mut pages = Pages::new(&shared.folder);
         let common = pages.common_end(&manifest, offsets, &epochs, |at| crc_at(&log, at)).await;
         if let Some(end) = common.ok().filter(|_| !truncations.is_outdated()) {
-            delete_uploaded(&log, (&manifest, end), now);
+            delete_uploaded(&log, end, now);
         }
     }
 }
@@ -155,7 +151,6 @@ impl Leader {
                 epoch_start: self.epoch_start,
                 epochs: log.epochs().to_vec(),
                 relies_on_bucket: log.relies_on_bucket(),
-                token: log.bucket_token().and_then(|mark| Token::parse(&mark)),
                 ..LocalLog::default()
             }
         };
@@ -173,8 +168,7 @@ impl Leader {
                 write_segment(&shared.folder, &self.os, (&upload, BLOCK_BYTES), |_| ready(Ok(())));
             archive.append(written.await?, local.end).await?;
         }
-        let manifest = archive.manifest()?;
-        delete_uploaded(&self.log, (&manifest, manifest.end()), now);
+        delete_uploaded(&self.log, archive.manifest()?.end(), now);
         for name in archive.take_garbage(0).await? {
             shared.folder.join(&name).delete_all().await?;
         }

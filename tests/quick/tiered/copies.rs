@@ -84,6 +84,8 @@ fn retention_of_a_backup_waits_for_the_operator() {
     nodes.stop(1);
 
     let mut raw = start(&mut nodes, 2, "");
+    nodes.klog("topics alter t -c retention.ms=-1").text();
+    nodes.klog("cluster configs -c log.retention.bytes=-1").text();
     raw.fill(100..150);
     raw.until_local_start(130);
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..150));
@@ -105,7 +107,7 @@ fn trash_of_a_backup_spares_a_topic_that_has_returned() {
 
     start(&mut nodes, 2, "");
     nodes.klog("topics delete t --purge --yes").text();
-    nodes.until_logged(2, "topic t left the trash after these metadata were copied");
+    nodes.until_logged(2, "topic t was in use after these metadata were copied");
     nodes.klog(&format!("topics restore t --from {}", url(&nodes))).text();
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..90));
 }
@@ -123,6 +125,10 @@ fn backup_brings_back_the_records_of_a_later_trim() {
     raw.fill(100..150);
     raw.until_local_start(130);
     assert_eq!(nodes.klog("consume t -e").text(), lines(80..150));
+
+    nodes.stop(2);
+    start(&mut nodes, 1, "").fill(100..110);
+    assert_eq!(nodes.klog("consume t -e").text(), lines(100..110));
 }
 
 #[test]

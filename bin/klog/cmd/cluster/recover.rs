@@ -116,7 +116,15 @@ fn confirm_move(survivor: &Survivor, args: &Args) -> anyhow::Result<()> {
 async fn take_over(survivor: Survivor, args: &Args) -> anyhow::Result<()> {
     let node = survivor.node();
     if survivor.others.is_empty() {
-        note(format!("node {node} is the only voter already: nothing to do"));
+        // The files of a rolled back block device do not show that they are copies.
+        let dry_run = args.destroy.change.dry_run;
+        if !dry_run {
+            survivor.memory()?.set_recovered()?;
+        }
+        let begins = if dry_run { "would begin" } else { "begins" };
+        note(format!(
+            "node {node} is the only voter already; its next start {begins} a generation"
+        ));
         return Ok(());
     }
     for (other, addresses) in &survivor.others {

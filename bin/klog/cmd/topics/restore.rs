@@ -293,6 +293,12 @@ async fn restore(
             let start = Manifest::of_partition(&folder).await?.start;
             lost.retain(|offsets| offsets.end > start);
         }
+        if !manifest.strays.is_empty() {
+            let url = klog_base::quoted(folder.url().to_string());
+            tracing::warn!(
+                "{name}-{partition} has records of another branch, which the topic does not get; `klog dump-segment --strays --records {url}` reads them"
+            );
+        }
         let (earliest, end) = (manifest.start, manifest.end().get());
         let newest_at = manifest.entries.last().map(|last| last.newest_ms);
         let missing = manifest.known_end.saturating_sub(end).max(0);
