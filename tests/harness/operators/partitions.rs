@@ -190,8 +190,8 @@ pub fn fill_disk(site: &mut Site) {
     let (dir, mounted) = (site.dir(node), mount_small_disk(site, node));
     create(site, &[node, other, third], "");
     site.write(10);
-    // The first time, the node may find room in its trash.
-    let has_handed_over = (0..2).any(|_| {
+    // The node may find room in its trash, and in the uploaded segments of a tiered load.
+    let has_handed_over = (0..10).any(|_| {
         assert!(fs::write(dir.join("other"), vec![1; 96 << 20]).is_err(), "the disk is full");
         site.write(3000);
         Some(site.leader()) != site.id(node)
