@@ -19,7 +19,7 @@ pub enum Access {
 /// A side that is written.
 pub enum Target {
     Cluster(Box<cluster::Writer>),
-    Folder(folder::Writer),
+    Folder(Box<folder::Writer>),
 }
 
 impl Target {
@@ -35,7 +35,9 @@ impl Target {
                 let name = job.name.as_ref().unwrap_or(&cluster_id);
                 Target::Cluster(Box::new(cluster::Writer::open(client, name, access).await?))
             }
-            Place::Folder(path) => Target::Folder(folder::Writer::open(path, cluster_id, access)?),
+            Place::Folder(path) => {
+                Target::Folder(Box::new(folder::Writer::open(path, cluster_id, access)?))
+            }
         })
     }
 
