@@ -1,6 +1,6 @@
 //! `klog export`: prints the file that `klog apply` reads.
 
-use klog_apply::{Export, Selection, TopicScope};
+use klog_apply::{Export, Omission, Selection, TopicScope, Unreadable};
 use klog_client::Admin;
 
 use crate::admin_args;
@@ -70,5 +70,12 @@ async fn export(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     };
     let mut out = Stdout::new();
     out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    out.flush()?;
+    let is_denied =
+        |it: &Omission| matches!(it, Omission::HiddenSection { reason: Unreadable::Denied(_), .. });
+    anyhow::ensure!(
+        !export.omissions.iter().any(is_denied),
+        "the file lacks the parts that this user may not read"
+    );
+    Ok(())
 }

@@ -175,7 +175,7 @@ impl SecuredNode {
         eve.run("cluster").has(0, &["online", "cannot show the controllers"]);
         eve.run("groups list").has(0, &["no groups that this user may describe"]);
         let exported = eve.run("export");
-        exported.has(0, &["left out the ACLs", "left out the quotas", "configs: unmanaged"]);
+        exported.has(1, &["left out the ACLs", "left out the quotas", "configs: unmanaged"]);
         eve.feed("apply --prune", &exported.stdout).has(0, &["nothing to change"]);
         // Her partial file deletes nothing that she could not see.
         self.admin.feed("apply --prune", &exported.stdout).has(0, &["nothing to change"]);
