@@ -11,6 +11,9 @@ use super::limits::MAX_DEPTH;
 pub const KEY_HEADER: &str = "__key_schema_id";
 /// The header with the id of the value's schema.
 pub const VALUE_HEADER: &str = "__value_schema_id";
+/// The sizes of keys that consist of binary numbers, which often begin like an id: a long or a UUID,
+/// and a number with the window of Kafka Streams.
+pub const NUMERIC_KEY_BYTES: [usize; 5] = [8, 12, 16, 20, 24];
 
 const NUMBER_FOLLOWS: u8 = 0;
 const GUID_FOLLOWS: u8 = 1;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
 use klog_registry::client::RegistryClient;
-use klog_schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
+use klog_schema::framing::{self, KEY_HEADER, NUMERIC_KEY_BYTES, SchemaId, VALUE_HEADER};
 use klog_schema::{Format, Mismatch, Schema};
 
 use super::{FileOrSubject, NamedSource, SchemaFile, no_registry};
@@ -18,9 +18,6 @@ use klog_text::{Decoded, Origin, RecordView};
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// Binary data without framing may seem to have any number of ids.
 const MAX_FAILURES: usize = 100_000;
-/// The sizes of keys that consist of binary numbers, which often begin like an id: a long or a UUID,
-/// and a number with the window of Kafka Streams.
-const NUMERIC_KEY_BYTES: [usize; 5] = [8, 12, 16, 20, 24];
 
 /// The options that decode records.
 #[derive(clap::Args, Clone, Debug)]

@@ -68,7 +68,7 @@ struct Field {
     known: HashSet<SchemaId>,
     unknown: HashSet<SchemaId>,
     has_unframed: bool,
-    /// Whether an id stood in anything but the 8 bytes of a number or the 16 of a UUID.
+    /// Whether an id stood in anything but data that [look binary](looks_binary).
     has_framed: bool,
 }
 
@@ -90,13 +90,21 @@ impl Field {
                 self.has_unframed = true;
                 continue;
             };
-            self.has_framed |= named.is_some() || !matches!(bytes.len(), 8 | 16);
+            self.has_framed |= named.is_some() || !looks_binary(bytes, is_key);
             if last.replace(id) != Some(id) && self.is_new(id) {
                 ids.insert(id);
             }
         }
         ids
     }
+}
+
+/// Numbers, UUIDs and data that begin with their length often begin like an id too.
+fn looks_binary(bytes: &[u8], is_key: bool) -> bool {
+    let sizes: &[usize] = if is_key { &framing::NUMERIC_KEY_BYTES } else { &[8, 16] };
+    let is_length =
+        |(first, rest): (&[u8; 4], &[u8])| u32::from_be_bytes(*first) as usize == rest.len();
+    sizes.contains(&bytes.len()) || bytes.split_first_chunk().is_some_and(is_length)
 }
 
 /// A registry that does not answer, and the topics that wait for it.

@@ -98,6 +98,9 @@ fn unknown_id_stops_its_topic_but_a_number_does_not() {
     let [source, target] = sides(&[]);
     source.shell(r"printf '\0\0\0\0\7T' | klog produce hidden --input raw");
     source.shell(r"printf '\0\0\1abcde' | klog produce times --input raw");
+    // A windowed key of Kafka Streams, and a value that begins with its length.
+    let binary = r#"{"key_base64":"AAAAKgAAAaK/jPsZ","value_base64":"AAAAAmhp"}"#;
+    source.shell(&format!("echo '{binary}' | klog produce times --input json"));
     let line = "klog mirror --from-config a --to-config b";
     source.refused(line, 1, &["topic hidden", "lacks schema 7, or hides it"]);
     assert_eq!(target.shell("klog consume hidden -e"), "");

@@ -178,7 +178,10 @@ impl Job {
 pub fn missing_script(command: &str) -> Option<&str> {
     let words = command.trim_start().lines().next()?.split_whitespace();
     let mut words = words.skip_while(|word| *word == "exec");
-    let (program, script) = (words.next()?.rsplit('/').next()?, words.next()?);
+    let program = words.next()?.rsplit('/').next()?;
+    // Other options may take a module or code as their value.
+    let script =
+        words.find(|word| !["-u", "-B", "-O", "-w", "-x", "-eu", "-eux"].contains(word))?;
     let program = program.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.');
     let is_literal = script.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it));
     // node adds a missing extension.

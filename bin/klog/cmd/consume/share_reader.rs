@@ -26,13 +26,20 @@ pub struct ShareReader {
     member: ShareMember,
     worker: Option<Worker>,
     waits_for_reader: bool,
+    has_told_of_wait: bool,
     printed: usize,
 }
 
 impl ShareReader {
     pub async fn start(args: &Args, client: &Client, group: &str) -> anyhow::Result<ShareReader> {
         let (member, worker) = (ShareMember::join(args, client, group).await?, Worker::of(args));
-        Ok(ShareReader { member, worker, waits_for_reader: outlet::is_pipe(), printed: 0 })
+        Ok(ShareReader {
+            member,
+            worker,
+            waits_for_reader: outlet::is_pipe(),
+            has_told_of_wait: false,
+            printed: 0,
+        })
     }
 
     /// The records that have no verdict at the end return to the group.
@@ -106,6 +113,11 @@ impl ShareReader {
                 );
                 self.waits_for_reader = false;
             } else {
+                if waited >= FIRST_READ && !std::mem::replace(&mut self.has_told_of_wait, true) {
+                    tracing::warn!(
+                        "waiting until the reader of stdout takes the next record, or closes the pipe"
+                    );
+                }
                 if waited >= POLL {
                     self.member.commit().await;
                 }

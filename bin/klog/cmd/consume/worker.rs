@@ -174,8 +174,7 @@ impl Worker {
         }
         let error =
             anyhow!("the first {} jobs have failed without reading stdin ({status})", self.doubts);
-        let hint =
-            "released records stay in the queue; to reject so many, the command must read stdin";
+        let hint = "the records that were not logged as rejected stay in the queue; to reject so many, the command must read stdin, or the group needs a dead-letter topic";
         Err(advise(error, hint))
     }
 
