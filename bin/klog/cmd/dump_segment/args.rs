@@ -49,7 +49,7 @@ pub struct Args {
     #[arg(long, conflicts_with_all = ["records", "index", "repair"])]
     pub deep: bool,
 
-    /// In a bucket: the records that a restored backup or an unclean election has taken out of the logs
+    /// In a bucket: the records that a restored backup or an unclean election has set aside
     #[arg(long, conflicts_with = "repair")]
     pub strays: bool,
 

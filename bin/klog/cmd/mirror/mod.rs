@@ -104,7 +104,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Continue although records are deleted, damaged, lack a schema, or exceed the target's retention
+    /// Continue although records are deleted, damaged, lack a schema, or exceed a retention
     ///
     /// With --verify, the target may lack records that are older than the source's retention.
     #[arg(long)]
