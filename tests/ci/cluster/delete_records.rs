@@ -47,7 +47,13 @@ fn deletion_of_records_waits_for_the_followers() {
     fs::write(&plan, format!(r#"{{"version":1,"partitions":[{partitions}]}}"#)).expect("a file");
     let plan = plan.to_str().expect("a path in UTF-8");
     let words = ["--bootstrap-server", &bootstrap, "--offset-json-file", plan];
-    let deleted = kafka_tool("org.apache.kafka.tools.DeleteRecordsCommand", &words, b"").ok();
+    let run = || kafka_tool("org.apache.kafka.tools.DeleteRecordsCommand", &words, b"").ok();
+    let mut deleted = run();
+    // Kafka looks at a waiting request only when a follower's start rises, and can miss a fetch that
+    // arrives while it parks the request. A second one still fails if the follower has kept its start.
+    if deleted.contains("of-klog-0\tlow_watermark: 4") && deleted.contains("TimeoutException") {
+        deleted = run();
+    }
     assert_eq!(deleted.matches("low_watermark: 4").count(), 2, "{deleted}");
 
     let mut leader = Raw::connect(&cluster.brokers[0].address);
