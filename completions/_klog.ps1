@@ -1735,7 +1735,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('--to-config', '--to-config', [CompletionResultType]::ParameterName, 'The same for the target')
             [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'Name of this mirror on the target cluster [default: the source''s cluster id]')
             [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the result')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, for retries without progress, and for open transactions [default: 30s]')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for a request, retries without progress, and open transactions [default: 30s]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('--groups', '--groups', [CompletionResultType]::ParameterName, 'Also copy committed offsets: each group continues at the same record')
             [CompletionResult]::new('-f', '-f', [CompletionResultType]::ParameterName, 'Keep copying new records, partitions, topics and offsets')

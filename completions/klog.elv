@@ -1658,7 +1658,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand --to-config 'The same for the target'
             cand --name 'Name of this mirror on the target cluster [default: the source''s cluster id]'
             cand --format 'How to print the result'
-            cand --timeout 'Time limit for a request, for retries without progress, and for open transactions [default: 30s]'
+            cand --timeout 'Time limit for a request, retries without progress, and open transactions [default: 30s]'
             cand --color 'When to use colours'
             cand --groups 'Also copy committed offsets: each group continues at the same record'
             cand -f 'Keep copying new records, partitions, topics and offsets'

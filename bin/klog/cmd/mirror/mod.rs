@@ -124,7 +124,7 @@ pub struct Args {
     #[arg(long, value_enum, default_value = "table", display_order = 700)]
     format: ListFormat,
 
-    /// Time limit for a request, for retries without progress, and for open transactions [default: 30s]
+    /// Time limit for a request, retries without progress, and open transactions [default: 30s]
     ///
     /// With --follow, klog retries without a limit. Units: ms, s, m, h, d.
     #[arg(long, value_name = "DURATION", value_parser = values::duration, display_order = 803)]
