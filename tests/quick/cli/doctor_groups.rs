@@ -4,7 +4,7 @@ use harness::offsets::{Commit, until_ready};
 use harness::process::Running;
 use harness::raw::Raw;
 use harness::toolkit::{User, field};
-use harness::wait::PATIENCE;
+use harness::wait::{PATIENCE, until};
 
 use super::workers::queue;
 
@@ -26,7 +26,8 @@ fn settings_and_offsets_that_stop_clients_are_found() {
 fn deleted_marker_is_no_lost_record() {
     let (user, broker) = queue(0, &[]);
     user.feed("produce t --transactional-id till", "a\nb\n").ok();
-    harness::clients::transactions::until_stable(&broker, "t", 1);
+    let (mut raw, latest) = (Raw::connect(broker.address()), -1);
+    until("the marker is written", || (raw.offset_at(latest) == Ok(3)).then_some(()));
     user.run("groups reset classic --topic t --to 2").ok();
     user.run("groups reset queue --share --topic t --to 2").ok();
     user.run("topics trim t --before 3 --yes").ok();
