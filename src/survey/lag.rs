@@ -171,7 +171,7 @@ async fn add_new_partitions(
             match (progress.get(&key), partition.leader) {
                 (Some(_), _) => {}
                 (None, Some(_)) => new.push((key.0, key.1, OffsetSpec::Earliest)),
-                // Its end is unknown too, and so is the lag.
+                // A partition without a leader has no known end, and so no known lag.
                 (None, None) => progress.add(key, 0, None),
             }
         }

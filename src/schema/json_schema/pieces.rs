@@ -27,7 +27,7 @@ pub fn draft_of(document: &Value) -> Draft {
     document["$schema"].as_str().and_then(Draft::from_url).unwrap_or(Draft::V7)
 }
 
-/// One document without ids that validates like all of them. `None` if they mix drafts, or if the
+/// Merges the documents into an equivalent one without ids. `None` if they mix drafts, or if the
 /// meaning of a reference depends on the way to it.
 pub fn flatten(all: &Documents) -> Option<Value> {
     let mut documents = all.imports.iter().map(|(_, it)| it).chain([&*all.own]);

@@ -12,9 +12,9 @@ use klog_base::Order as _;
 
 /// The compiler compares each number with each range of its message or enum.
 const MAX_RANGES: usize = 1000;
-/// It keeps an error for each range that contains a used number.
+/// The compiler keeps an error for each range that contains a used number.
 const MAX_OVERLAP: usize = 4;
-/// It searches an enum for each default.
+/// The compiler searches an enum for each default.
 const MAX_SEARCHED_VALUES: usize = 20_000_000;
 
 /// Checks the files of one schema.

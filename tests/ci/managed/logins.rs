@@ -265,7 +265,7 @@ fn shared_file_cannot_run_a_program() {
     let command = lab.command("topics list", "lab", line);
     run_lines(lab.home.path(), &format!("chmod 666 {file}"));
     finish(command, b"").has(2, &refusal);
-    // One unknown key, which must stay one key in the saved profile.
+    // The saved profile must keep this unknown key as one key.
     let odd = r"~token.endpoint.url=file:///dev/null|klog.token.command\=touch\ ran\ #=x";
     lab.run(&format!("profiles create copy --command-config {file}"), odd).ok();
     lab.run("topics list --profile copy", "").has(1, &["/dev/null"]);
