@@ -5,7 +5,8 @@
 /// The rights are one of:
 /// - `open`: everyone may send the request;
 /// - `needs Operation Resource`: one right on the cluster, or on the request's `group_id`;
-/// - `guarded NAME = Operation Resource, …`: constants for an `impl Guarded` beside the handler;
+/// - `guarded NAME = Operation Resource, …`: constants for an `impl Guarded` beside the handler. After a
+///   semicolon follow the constants of other rows that the guard checks too;
 /// - `in klog_node`: that crate has the handler, the guard and the rights.
 macro_rules! apis {
     ($d:tt $($module:ident::$request:ident, $min:literal..=$max:literal $(from $from:literal)?,
@@ -48,8 +49,10 @@ macro_rules! apis {
     (@list $module:ident (in klog_node)) => { klog_node::$module::RIGHTS };
     (@list $module:ident (open)) => { &[] };
     (@list $module:ident (needs $operation:ident $resource:ident)) => { &[apis!(@right $operation $resource)] };
-    (@list $module:ident (guarded $($name:ident = $operation:ident $resource:ident),*)) => { &[$($name),*] };
-    (@guard $module:ident::$request:ident (guarded $($name:ident = $operation:ident $resource:ident),*)) => {
+    (@list $module:ident (guarded $($name:ident = $operation:ident $resource:ident),* $(; $($shared:ident),+)?)) => {
+        &[$($name,)* $($($shared),+)?]
+    };
+    (@guard $module:ident::$request:ident (guarded $($name:ident = $operation:ident $resource:ident),* $(; $($shared:ident),+)?)) => {
         $(pub const $name: super::authorization::Right = apis!(@right $operation $resource);)*
     };
     (@guard $module:ident::$request:ident (open)) => {

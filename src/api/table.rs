@@ -3,16 +3,17 @@
 //! `tests/ci` asks klog and Apache Kafka with each of these rights alone.
 
 use super::columns::apis;
+use klog_node::produce::PRODUCE;
 
 apis! { $
     // librdkafka up to 2.11 does not compress for a broker that does not advertise v0.
     produce::ProduceRequest, 3..=13 from 0, Brokers, (in klog_node);
     fetch::FetchRequest, 4..=18, Both, (in klog_node);
     list_offsets::ListOffsetsRequest, 1..=11, Brokers, (guarded LIST_OFFSETS = Describe Topic);
-    // To create a topic, one of the last two is enough.
+    // To create a topic, one Create is enough.
     metadata::MetadataRequest, 0..=13, Brokers,
         (guarded SEE_TOPIC = Describe Topic, AUTO_CREATE_ANY = Create Cluster,
-        AUTO_CREATE = Create Topic);
+        AUTO_CREATE = Create Topic; SEE_CLUSTER);
     offset_commit::OffsetCommitRequest, 2..=10, Brokers,
         (guarded COMMIT_IN_GROUP = Read Group, COMMIT_OFFSET = Read Topic);
     offset_fetch::OffsetFetchRequest, 1..=10, Brokers,
@@ -45,7 +46,7 @@ apis! { $
     init_producer_id::InitProducerIdRequest, 0..=5, Brokers,
         (guarded INIT_TRANSACTION = Write TransactionalId,
         INIT_TWO_PHASES = TwoPhaseCommit TransactionalId,
-        INIT_IDEMPOTENT = IdempotentWrite Cluster);
+        INIT_IDEMPOTENT = IdempotentWrite Cluster; PRODUCE);
     // Replicas need only the second one.
     offset_for_leader_epoch::OffsetForLeaderEpochRequest, 2..=4, Brokers,
         (guarded FIND_EPOCH = Describe Topic, FIND_EPOCH_AS_REPLICA = ClusterAction Cluster);
@@ -68,12 +69,13 @@ apis! { $
     describe_configs::DescribeConfigsRequest, 1..=4, Both,
         (guarded DESCRIBE_TOPIC_CONFIGS = DescribeConfigs Topic,
         DESCRIBE_GROUP_CONFIGS = DescribeConfigs Group,
-        DESCRIBE_CLUSTER_CONFIGS = DescribeConfigs Cluster);
-    // The last two are for the dead letters of a group.
+        DESCRIBE_CLUSTER_CONFIGS = DescribeConfigs Cluster; SEE_TOPIC);
+    // All but the first three are for dead letters and the trash.
     alter_configs::AlterConfigsRequest, 0..=2, Forwarded,
         (guarded ALTER_TOPIC_CONFIGS = AlterConfigs Topic, ALTER_GROUP_CONFIGS = AlterConfigs Group,
         ALTER_CLUSTER_CONFIGS = AlterConfigs Cluster, WRITE_DEAD_LETTERS = Write Topic,
-        COPY_DEAD_LETTERS = Read Group);
+        COPY_DEAD_LETTERS = Read Group;
+        CREATE_ANY_TOPIC, CREATE_TOPIC, DELETE_ANY_TOPIC, DELETE_TOPIC);
     alter_replica_log_dirs::AlterReplicaLogDirsRequest, 1..=2, Brokers,
         (guarded ALTER_LOG_DIRS = Alter Cluster);
     describe_log_dirs::DescribeLogDirsRequest, 1..=5, Brokers, (needs Describe Cluster);
@@ -89,7 +91,10 @@ apis! { $
         (guarded DESCRIBE_TOKEN = Describe DelegationToken, DESCRIBE_OWNER = DescribeTokens User);
     delete_groups::DeleteGroupsRequest, 0..=3, Brokers, (guarded DELETE_GROUP = Delete Group);
     elect_leaders::ElectLeadersRequest, 0..=2, Forwarded, (guarded ELECT_LEADERS = Alter Cluster);
-    incremental_alter_configs::IncrementalAlterConfigsRequest, 0..=1, Forwarded, (guarded);
+    incremental_alter_configs::IncrementalAlterConfigsRequest, 0..=1, Forwarded,
+        (guarded; ALTER_TOPIC_CONFIGS, ALTER_GROUP_CONFIGS, ALTER_CLUSTER_CONFIGS,
+        WRITE_DEAD_LETTERS, COPY_DEAD_LETTERS, CREATE_ANY_TOPIC, CREATE_TOPIC, DELETE_ANY_TOPIC,
+        DELETE_TOPIC);
     alter_partition_reassignments::AlterPartitionReassignmentsRequest, 0..=1, Forwarded,
         (needs Alter Cluster);
     list_partition_reassignments::ListPartitionReassignmentsRequest, 0..=0, Forwarded,
@@ -152,9 +157,8 @@ apis! { $
         (guarded DESCRIBE_SHARE_GROUP = Describe Group, DESCRIBE_SHARED_TOPIC = Describe Topic);
     share_fetch::ShareFetchRequest, 1..=2, Brokers,
         (guarded SHARE_GROUP = Read Group, SHARE_TOPIC = Read Topic);
-    // Also needs `SHARE_TOPIC`.
     share_acknowledge::ShareAcknowledgeRequest, 1..=2, Brokers,
-        (guarded ACKNOWLEDGE_IN_GROUP = Read Group);
+        (guarded ACKNOWLEDGE_IN_GROUP = Read Group; SHARE_TOPIC);
     add_raft_voter::AddRaftVoterRequest, 0..=1, ForwardedOnly by quorum_api, (needs Alter Cluster);
     remove_raft_voter::RemoveRaftVoterRequest, 0..=0, ForwardedOnly by quorum_api,
         (needs Alter Cluster);
@@ -163,13 +167,13 @@ apis! { $
     initialize_share_group_state::InitializeShareGroupStateRequest, 0..=0,
         Brokers by share_state_api, (guarded SHARE_STATE = ClusterAction Cluster);
     read_share_group_state::ReadShareGroupStateRequest, 0..=0,
-        Brokers by share_state_api, (guarded);
+        Brokers by share_state_api, (guarded; SHARE_STATE);
     write_share_group_state::WriteShareGroupStateRequest, 0..=1,
-        Brokers by share_state_api, (guarded);
+        Brokers by share_state_api, (guarded; SHARE_STATE);
     delete_share_group_state::DeleteShareGroupStateRequest, 0..=0,
-        Brokers by share_state_api, (guarded);
+        Brokers by share_state_api, (guarded; SHARE_STATE);
     read_share_group_state_summary::ReadShareGroupStateSummaryRequest, 0..=1,
-        Brokers by share_state_api, (guarded);
+        Brokers by share_state_api, (guarded; SHARE_STATE);
     describe_share_group_offsets::DescribeShareGroupOffsetsRequest, 0..=1, Brokers,
         (guarded DESCRIBE_SHARE_OFFSETS = Describe Group, DESCRIBE_SHARE_OFFSET = Describe Topic);
     alter_share_group_offsets::AlterShareGroupOffsetsRequest, 0..=0, Brokers,
@@ -178,7 +182,8 @@ apis! { $
         (guarded DELETE_SHARE_OFFSETS = Delete Group, DELETE_SHARE_OFFSET = Read Topic);
     // The internal topics of a topology pass the guard of CreateTopics.
     streams_group_heartbeat::StreamsGroupHeartbeatRequest, 0..=1, Brokers,
-        (guarded STREAMS_HEARTBEAT = Read Group, USE_IN_TOPOLOGY = Describe Topic);
+        (guarded STREAMS_HEARTBEAT = Read Group, USE_IN_TOPOLOGY = Describe Topic;
+        CREATE_ANY_TOPIC, CREATE_TOPIC);
     streams_group_describe::StreamsGroupDescribeRequest, 0..=1, Brokers,
         (guarded DESCRIBE_STREAMS = Describe Group, DESCRIBE_TOPOLOGY = Describe Topic);
     streams_group_topology_description_update::StreamsGroupTopologyDescriptionUpdateRequest, 0..=0,
