@@ -186,7 +186,7 @@ impl BrokerConfig {
 
     /// The broker's limits for a group's value. Those of `share.session.timeout.ms` are
     /// `group.share.min.session.timeout.ms` and `group.share.max.session.timeout.ms`.
-    fn group_bounds(&self, name: &str) -> (i64, i64) {
+    pub(super) fn group_bounds(&self, name: &str) -> (i64, i64) {
         let bound = |which| self.kafka_value(&bound_key(name, which)?)?.trim().parse::<i64>().ok();
         (bound("min").unwrap_or(i64::MIN), bound("max").unwrap_or(i64::MAX))
     }

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::{BrokerConfig, Key, TOPIC_KEYS, TopicConfig, broker_key, topic_key};
+use super::{BrokerConfig, GROUP_KEYS, Key, TOPIC_KEYS, TopicConfig, broker_key, topic_key};
 
 /// Splits a key's documentation into description and default.
 fn split(key: &Key) -> (&'static str, &'static str) {
@@ -40,6 +40,31 @@ fn topic_table() -> String {
     format!("{head}{}", rows.collect::<String>())
 }
 
+fn group_table() -> String {
+    let broker = BrokerConfig::default();
+    let rows = GROUP_KEYS.iter().map(|spec| {
+        let Key { name, doc, .. } = spec.key;
+        let text = doc.split_once(" Default: ").map_or(doc, |(text, _)| text);
+        let broker_key = spec.broker_key.map_or("none".into(), |key| format!("`{key}`"));
+        let default = default_cell(spec.default.filter(|it| !it.is_empty()).unwrap_or("empty"));
+        let range = match broker.group_bounds(name) {
+            (i64::MIN, i64::MAX) => String::new(),
+            (i64::MIN, most) => format!("up to {most}"),
+            (least, i64::MAX) => format!("from {least}"),
+            (least, most) => format!("{least} to {most}"),
+        };
+        format!("| `{name}` | {broker_key} | {default} | {range} | {text} |\n")
+    });
+    let head = "| group key | broker key for the default | default | range | effect |\n";
+    format!("{head}|---|---|---|---|---|\n{}", rows.collect::<String>())
+}
+
+fn dynamic_list() -> String {
+    let names = BrokerConfig::keys().into_iter().map(|key| key.name);
+    let names = names.filter(|name| BrokerConfig::is_dynamic(name) && topic_key(name).is_none());
+    names.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ") + "\n"
+}
+
 #[test]
 fn documentation_of_every_key_ends_with_its_default() {
     let (broker, topic) = (BrokerConfig::default(), TopicConfig::default());
@@ -57,7 +82,12 @@ fn documentation_of_every_key_ends_with_its_default() {
 fn page_lists_every_key_with_its_documentation() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/configuration.md");
     let mut page = fs::read_to_string(&path).expect("the page can be read");
-    for (name, table) in [("broker", broker_table()), ("topic", topic_table())] {
+    for (name, table) in [
+        ("broker", broker_table()),
+        ("topic", topic_table()),
+        ("group", group_table()),
+        ("dynamic", dynamic_list()),
+    ] {
         let (start, end) =
             (format!("<!-- {name} keys -->\n"), format!("<!-- end of {name} keys -->"));
         let (before, rest) = page.split_once(&start).expect("the page has a mark before the table");

@@ -11,3 +11,4 @@ mod package;
 mod schemas;
 mod simulation;
 mod tiered;
+mod tutorial;

@@ -275,6 +275,16 @@ fn links_lead_to_headings() {
 }
 
 #[test]
+fn index_lists_every_page() {
+    let index = read_page(&checkout::root().join("docs/README.md")).prose;
+    for page in manual() {
+        if let Some(file) = page.name.strip_prefix("docs/").filter(|it| *it != "README.md") {
+            assert!(index.contains(&format!("]({file})")), "docs/README.md lacks {file}");
+        }
+    }
+}
+
+#[test]
 fn faults_in_a_page_are_found() {
     let page = |text: &str| Page::parse("docs/example.md", text);
     for fence in ["", "bash", "console", "sh needs:luck", "sh tested-by:no_such_test"] {
