@@ -30,24 +30,19 @@ mod signals;
 mod survey;
 mod values;
 
+use std::path::Path;
 use std::process::ExitCode;
 
 /// Runs the command of this process's arguments.
 pub fn main() -> ExitCode {
-    if std::env::args_os().any(|arg| arg == "serve") {
-        disable_huge_pages();
+    // The allocator asks for huge pages, and each occupies 2 MiB from its first byte on. Producers
+    // and consumers keep them: their large buffers are faster that way.
+    if std::env::args_os().any(|arg| arg == "serve" || Path::new(&arg).ends_with("klog-serve")) {
+        klog_os::platform::disable_huge_pages();
     }
     exit::install_panic_message();
     match std::panic::catch_unwind(|| cli::run(std::env::args_os())) {
         Ok(code) => code,
         Err(_) => exit::Kind::Internal.into(),
     }
-}
-
-/// Saves memory in a broker. The allocator asks for huge pages, and each of them occupies 2 MiB
-/// from its first byte on. Producers and consumers keep huge pages: their large buffers are faster
-/// with them.
-fn disable_huge_pages() {
-    // If the kernel refuses, the broker only needs more memory.
-    let _ = rustix::thread::disable_transparent_huge_pages(true);
 }

@@ -6,6 +6,7 @@ use std::io::IsTerminal as _;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klog_os::platform::ignores_hangup;
 use parking_lot::Mutex;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
@@ -49,6 +50,7 @@ impl Signals {
         let (sender, first) = watch::channel(None);
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
+        // A handler would undo `nohup`.
         let mut hangup = if ignores_hangup() { None } else { Some(signal(SignalKind::hangup())?) };
         let unfinished = Arc::new(Mutex::new(None));
         let signals = Signals { first, unfinished };
@@ -151,13 +153,4 @@ pub fn interruptible(
 /// Moves to the start of the line: a terminal shows `^C` there, and the next message overwrites it.
 pub fn over_echo() -> &'static str {
     if std::io::stderr().is_terminal() { "\r" } else { "" }
-}
-
-/// Whether the process ignores SIGHUP, as under `nohup`: a handler would undo that.
-fn ignores_hangup() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    let ignored = ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    // Signal 1 is the lowest bit.
-    ignored.is_some_and(|mask| mask & 1 == 1)
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klog_config::{Entry, Listener};
 use klog_net::is_local_host;
+use klog_os::platform::host_name;
 
 use crate::Settings;
 use crate::addresses::{broker_listeners, controller_address, listeners};
@@ -160,10 +161,6 @@ impl PeerList<'_> {
             [first, ..] => Err(JoiningError::SeveralLocalPeers { first: peers[first].clone() }),
         }
     }
-}
-
-fn host_name() -> String {
-    std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default().trim().to_owned()
 }
 
 /// The full name of the host `klog-3` beside peers like `klog-0.klog`. `None` unless the names differ

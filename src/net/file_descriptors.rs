@@ -19,9 +19,10 @@ pub struct DescriptorLimits {
 /// Raises the process's soft limit to its hard limit. Returns the new limit.
 pub fn raise_descriptor_limit() -> usize {
     let limit = getrlimit(Resource::Nofile);
-    let raised = Rlimit { current: limit.maximum, maximum: limit.maximum };
-    let now =
-        if setrlimit(Resource::Nofile, raised).is_ok() { limit.maximum } else { limit.current };
+    // macOS reports no hard limit, but may refuse more than its OPEN_MAX.
+    let wanted = [limit.maximum, limit.current.map(|current| current.max(10_240))];
+    let is_set = |&current: &_| setrlimit(Resource::Nofile, Rlimit { current, ..limit }).is_ok();
+    let now = wanted.into_iter().find(is_set).unwrap_or(limit.current);
     now.and_then(|now| usize::try_from(now).ok()).unwrap_or(usize::MAX)
 }
 

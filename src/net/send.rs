@@ -1,10 +1,10 @@
 //! Sends chunks: bytes and file slices.
 
 use std::io::{self, IoSlice};
+use std::os::fd::AsFd as _;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use rustix::fs::sendfile;
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
@@ -218,7 +218,7 @@ async fn send_by_sendfile<S: Sink>(out: &mut Output<'_, S>, slice: &FileSlice) -
         let stream = out.stream.socket();
         let sent = stream.try_io(Interest::WRITABLE, || {
             let file = slice.file.as_fd().ok_or(io::ErrorKind::Unsupported)?;
-            Ok(sendfile(stream, file, Some(&mut position), most)?)
+            klog_os::platform::send_file(stream.as_fd(), file, &mut position, most)
         });
         match sent {
             Ok(0) => return Err(io::ErrorKind::UnexpectedEof.into()),

@@ -8,12 +8,12 @@
 
 mod disk;
 mod lock;
+pub mod platform;
 mod real;
 pub mod sim;
 mod slice;
 mod tasks;
 
-use std::path::Path;
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
@@ -60,7 +60,8 @@ impl Os {
 
     /// Names this run of the machine; `None` where the system has no such name.
     pub fn boot_id(&self) -> Option<String> {
-        let file = self.disk.open(Path::new("/proc/sys/kernel/random/boot_id"), OpenMode::Read);
+        let file =
+            self.disk.open(&platform::proc_path("sys/kernel/random/boot_id")?, OpenMode::Read);
         // A UUID. The files of /proc report no length.
         let mut id = [0; 36];
         let count = file.ok()?.read_at(&mut id, 0).ok()?;
@@ -84,7 +85,8 @@ mod tests {
 
     #[test]
     fn machine_names_its_run() {
-        let id = Os::real().boot_id().unwrap();
-        assert_eq!(id, std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap().trim());
+        let expected = platform::read_proc("sys/kernel/random/boot_id");
+        assert_eq!(expected.is_some(), platform::IS_LINUX);
+        assert_eq!(Os::real().boot_id().as_deref(), expected.as_deref().map(str::trim));
     }
 }

@@ -124,7 +124,7 @@ struct RealFileSystem(File);
 
 impl FileSystem for RealFileSystem {
     fn sync(&self) -> io::Result<()> {
-        Ok(rustix::fs::syncfs(&self.0)?)
+        crate::platform::sync_file_system(&self.0)
     }
 }
 

@@ -1,13 +1,12 @@
 //! Data for a socket: bytes in memory, or a range of a file.
 
-use std::io::{self, IoSliceMut};
+use std::io;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use rustix::fs::{Advice, fadvise};
-use rustix::io::{Errno, ReadWriteFlags, preadv2};
 
 use super::disk::DiskFile;
+use super::platform;
 
 /// The kernel reads ahead this far by itself. Smaller ranges are assumed to be in the page cache.
 pub const READ_AHEAD: usize = 128 << 10;
@@ -37,17 +36,14 @@ impl FileSlice {
         let (Some(file), Some(last)) = (self.file.as_fd(), self.len.checked_sub(1)) else {
             return true;
         };
-        let at = self.position + last as u64;
-        let found = preadv2(file, &mut [IoSliceMut::new(&mut [0])], at, ReadWriteFlags::NOWAIT);
-        found != Err(Errno::AGAIN)
+        platform::is_cached(file, self.position + last as u64)
     }
 
     /// Loads the range into the page cache, and asks the kernel to read `ahead` bytes after it.
     /// Blocking. Errors are ignored: the sender of the range gets them too.
     pub fn load(&self, ahead: usize) {
         if let Some(file) = self.file.as_fd() {
-            let wanted = std::num::NonZeroU64::new((self.len + ahead) as u64);
-            let _ = fadvise(file, self.position, wanted, Advice::WillNeed);
+            platform::read_ahead(file, self.position, (self.len + ahead) as u64);
         }
         let end = self.position + self.len as u64;
         for at in (self.position..end).step_by(LOADED_AT_ONCE) {

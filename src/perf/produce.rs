@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use tokio_util::sync::CancellationToken;
 
-use super::clock::{Clock, Timer};
+use super::clock::Clock;
 use super::due_header::DueHeader;
 use super::end_to_end::{ActiveProducer, UnreadCount};
 use super::failure::Failure;
@@ -16,6 +16,7 @@ use super::schedule::{RunLength, Schedule, share};
 use super::sender::{AnyProducer, CHECK_INTERVAL, Recorder, Sender};
 use klog_base::TopicName;
 use klog_client::{Client, ProducerConfig, ProducerRecord};
+use klog_os::platform::Timer;
 
 /// How many late records a producer with a fixed rate sends before it yields the thread.
 const RECORDS_PER_TURN: u64 = 64;

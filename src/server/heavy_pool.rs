@@ -42,7 +42,7 @@ impl HeavyPool {
         let runtime = Builder::new_current_thread()
             .max_blocking_threads(threads as usize)
             .thread_name("heavy")
-            .on_thread_start(|| _ = rustix::process::nice(NICE))
+            .on_thread_start(|| klog_os::platform::lower_thread_priority(NICE))
             .build()
             .expect("a runtime without drivers needs nothing from the system");
         HeavyPool { permits, threads, runtime: Some(runtime), waiting: Gauge::default() }

@@ -76,6 +76,30 @@ fn pure_crates_mention_no_io() {
 }
 
 #[test]
+fn calls_of_linux_are_in_one_module() {
+    let calls = [
+        "\"/proc",
+        "os::linux",
+        "target_os",
+        "fs::sendfile",
+        "fs::syncfs",
+        "preadv2",
+        "fadvise",
+        "timerfd",
+        "tcp_user_timeout",
+        "rustix::thread",
+        "process::nice",
+        "setpriority",
+    ];
+    for (path, code) in crates().values().flat_map(|row| shipped_sources(&row.folder)) {
+        if !path.starts_with(root().join("src/os/platform")) {
+            let found = calls.iter().find(|call| code.contains(**call));
+            assert_eq!(found, None, "{} must use klog_os::platform", path.display());
+        }
+    }
+}
+
+#[test]
 fn every_crate_has_crate_docs() {
     for Crate { folder, .. } in crates().into_values() {
         assert!(read(&format!("{folder}/lib.rs")).starts_with("//!"), "{folder} has no docs");

@@ -4,6 +4,7 @@
 use std::fmt::Result;
 use std::fs;
 
+use klog_os::platform::{proc_path, read_proc};
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
 
@@ -28,7 +29,7 @@ pub fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
     if let Some(most) = getrlimit(Resource::Nofile).current {
         writer.gauge("process_max_fds", "Limit for open file descriptors", most)?;
     }
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let status = read_proc("self/status").unwrap_or_default();
     let kib = |field| field_value(&status, field).map(|kib| kib * 1024);
     if let Some(bytes) = kib("VmRSS:") {
         writer.gauge("process_resident_memory_bytes", "Resident memory", bytes)?;
@@ -48,7 +49,7 @@ pub fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
 
 fn open_descriptors() -> Option<u64> {
     // Without the descriptor of the listing itself.
-    Some((fs::read_dir("/proc/self/fd").ok()?.count() as u64).saturating_sub(1))
+    Some((fs::read_dir(proc_path("self/fd")?).ok()?.count() as u64).saturating_sub(1))
 }
 
 fn field_value(status: &str, field: &str) -> Option<u64> {

@@ -2,6 +2,7 @@
 //! broker's API versions, and logs in.
 
 use std::net::SocketAddr;
+use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -180,7 +181,7 @@ fn set_options(stream: &TcpStream, settings: &ConnectionSettings) {
         let probes = TcpKeepalive::new().with_time(PROBE_INTERVAL).with_interval(PROBE_INTERVAL);
         let _ = socket.set_tcp_keepalive(&probes);
         // Also limits the time without an answer to the probes.
-        let _ = socket.set_tcp_user_timeout(Some(limit));
+        klog_os::platform::limit_unacknowledged(stream.as_fd(), limit);
     }
     if let Some(bytes) = settings.send_buffer_bytes {
         let _ = socket.set_send_buffer_size(bytes);

@@ -136,11 +136,7 @@ impl Tiering {
             .worker_threads(threads)
             .max_blocking_threads(BLOCKING_THREADS)
             .thread_name("remote")
-            // Threads inherit the value, so it is set and not added.
-            .on_thread_start(|| {
-                let own = rustix::process::getpriority_process(Some(rustix::process::getpid()));
-                let _ = own.map(|own| rustix::process::setpriority_process(None, own + NICE));
-            })
+            .on_thread_start(|| klog_os::platform::lower_thread_priority(NICE))
             .enable_all()
             .build()?;
         let quota = || Mutex::new(ReplicationQuota::new(QUOTA_WINDOWS.0, QUOTA_WINDOWS.1));

@@ -16,7 +16,7 @@ pub fn is_pipe() -> bool {
 
 /// Whether the reader of the pipe has taken all that was written.
 pub fn is_drained() -> bool {
-    !matches!(rustix::io::ioctl_fionread(stdout()), Ok(1..))
+    !klog_os::platform::has_unread(stdout().as_fd())
 }
 
 pub fn is_stdout_closed() -> bool {
@@ -34,7 +34,8 @@ pub fn is_full() -> bool {
 }
 
 fn has_no_reader(file: BorrowedFd<'_>) -> bool {
-    let mut files = [PollFd::from_borrowed_fd(file, PollFlags::empty())];
+    // macOS reports nothing about a file for which no event is requested.
+    let mut files = [PollFd::from_borrowed_fd(file, PollFlags::OUT)];
     poll(&mut files, Some(&Timespec::default())).is_ok()
         && files[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
 }

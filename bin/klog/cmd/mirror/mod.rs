@@ -149,7 +149,7 @@ fn name(text: &str) -> Result<String, String> {
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     // With huge pages, each buffer of a round occupies a multiple of 2 MiB.
-    crate::disable_huge_pages();
+    klog_os::platform::disable_huge_pages();
     let shows_progress = logging::wants_progress(log);
     if args.verify {
         return admin_args::run(log, verify(&args, shows_progress));

@@ -1,13 +1,13 @@
 //! Describes the machine of a test.
 
-use std::fs;
+use klog_os::platform::read_proc;
 
 /// Names and values. Leaves out unknown values.
 pub fn describe() -> Vec<(String, String)> {
-    let processor = first_of("/proc/cpuinfo", "model name");
-    let memory = first_of("/proc/meminfo", "MemTotal").and_then(|text| kib(&text));
+    let processor = first_of("cpuinfo", "model name");
+    let memory = first_of("meminfo", "MemTotal").and_then(|text| kib(&text));
     let cores = std::thread::available_parallelism().ok().map(|cores| cores.to_string());
-    let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").ok();
+    let kernel = read_proc("sys/kernel/osrelease");
     let known = [
         ("klog", Some(env!("CARGO_PKG_VERSION").to_owned())),
         ("processor", processor),
@@ -20,7 +20,7 @@ pub fn describe() -> Vec<(String, String)> {
 
 /// Finds the first `name : value` in a file of /proc.
 fn first_of(path: &str, name: &str) -> Option<String> {
-    let text = fs::read_to_string(path).ok()?;
+    let text = read_proc(path)?;
     let line = text.lines().find(|line| line.starts_with(name))?;
     Some(line.split_once(':')?.1.trim().to_owned())
 }

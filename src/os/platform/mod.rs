@@ -1,0 +1,49 @@
+//! The calls that only Linux has, and their fallbacks for other Unix systems.
+//!
+//! Both files have the same items. The cargo feature `portable` selects the fallbacks on Linux, so
+//! that tests can run them.
+
+#[cfg_attr(all(target_os = "linux", not(feature = "portable")), path = "linux.rs")]
+#[cfg_attr(any(not(target_os = "linux"), feature = "portable"), path = "portable.rs")]
+mod calls;
+
+pub use calls::*;
+
+/// The text of a file below `/proc`; `None` if the system has no such file.
+pub fn read_proc(name: &str) -> Option<String> {
+    std::fs::read_to_string(proc_path(name)?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read as _, Write as _};
+    use std::os::fd::AsFd as _;
+    use std::os::unix::net::UnixStream;
+
+    use super::*;
+
+    #[test]
+    fn file_arrives_whole_through_short_writes() {
+        let content: Vec<u8> = (0..1_000_000).map(|at| (at % 251) as u8).collect();
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(&content).unwrap();
+        let (sender, mut receiver) = UnixStream::pair().unwrap();
+        sender.set_nonblocking(true).unwrap();
+        rustix::net::sockopt::set_socket_send_buffer_size(&sender, 4096).unwrap();
+        let mut position = 7;
+        while position < content.len() as u64 {
+            let from = position as usize;
+            let count = send_file(sender.as_fd(), file.as_fd(), &mut position, 100_000).unwrap();
+            let mut received = vec![0; count];
+            receiver.read_exact(&mut received).unwrap();
+            assert!(count > 0 && received == content[from..position as usize]);
+        }
+        assert_eq!(send_file(sender.as_fd(), file.as_fd(), &mut position, 1).unwrap(), 0);
+    }
+
+    #[test]
+    fn host_name_is_that_of_uname() {
+        let printed = std::process::Command::new("uname").arg("-n").output().unwrap().stdout;
+        assert_eq!(host_name().as_bytes(), printed.trim_ascii());
+    }
+}
