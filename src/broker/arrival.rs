@@ -119,7 +119,9 @@ impl QuorumMembership {
         let mut lobby = Lobby::open(config, os, listeners, blank.says(), waiting_facts(config));
         let (arrival, cluster_id) = match self.has_others() {
             true => self.ask_others(config, &blank, waiting).await,
-            false if Protection::Listening.is_off() => (Arrival::Founds, None),
+            false if Protection::Listening.is_off() || is_declared_new(config) => {
+                (Arrival::Founds, None)
+            }
             false => self.listen(config, &mut lobby, timeout, waiting).await?,
         };
         // With its earlier disk, this voter may have helped to replace a leader that does not know it
@@ -131,7 +133,7 @@ impl QuorumMembership {
         waiting.end();
         self.arrival = arrival;
         let draws = arrival == Arrival::Founds && self.has_others();
-        self.cluster_id = cluster_id.or_else(|| draws.then(|| TopicId(os.random_id()).to_string()));
+        self.cluster_id = cluster_id.or_else(|| draws.then(|| new_cluster_id(config, os)));
         Ok(())
     }
 
@@ -213,6 +215,18 @@ impl QuorumMembership {
             }
         }
     }
+}
+
+/// The id for a cluster that this node founds.
+pub(super) fn new_cluster_id(config: &BrokerConfig, os: &Os) -> String {
+    config.quorum.new_cluster_id.clone().unwrap_or_else(|| TopicId(os.random_id()).to_string())
+}
+
+/// For the only static voter, a given cluster id counts as Kafka's format step: no other controller
+/// can have the metadata. A dedicated controller still listens for the brokers of an earlier disk.
+fn is_declared_new(config: &BrokerConfig) -> bool {
+    let is_broker = !config.listeners.is_empty();
+    config.quorum.new_cluster_id.is_some() && config.quorum.voters.len() == 1 && is_broker
 }
 
 /// A node's description of itself while it waits for others.

@@ -154,7 +154,7 @@ fn identify(
     let ids = known.iter().filter_map(|(_, found)| Some(found.as_ref()?.cluster_id.clone()));
     let of_others = ids.min_by_key(|id| Some(id) == original.as_ref());
     let cluster_id = joined.map(str::to_owned).or(of_others);
-    let cluster_id = cluster_id.unwrap_or_else(|| TopicId(os.random_id()).to_string());
+    let cluster_id = cluster_id.unwrap_or_else(|| crate::arrival::new_cluster_id(config, os));
     let mut ids = Vec::with_capacity(known.len());
     let mut unwritten = Vec::new();
     for (dir, found) in known {

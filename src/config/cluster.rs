@@ -43,6 +43,8 @@ filled_by_rows! {
         pub joins_in_pairs: bool,
         /// `node.id` is only the node's place in `--peers`, so a cluster that exists may correct it.
         pub has_id_by_place: bool,
+        /// The id of a cluster that this node founds, from `CLUSTER_ID`; else the id is random.
+        pub new_cluster_id: Option<String>,
         /// The ports of listeners for controllers that klog does not open.
         pub closed_ports: Vec<u16>,
         /// `controller.quorum.election.timeout.ms`.

@@ -4,8 +4,10 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::net::UnixDatagram;
 
+use harness::process::Running;
 use harness::server::{Server, klog_assert, stderr};
 use harness::signal::{self, Signal};
+use harness::wait::PATIENCE;
 
 #[test]
 fn data_directory_in_use_is_refused_with_the_pid() {
@@ -62,6 +64,23 @@ fn service_manager_is_notified() {
     assert_eq!(&buffer[..length], b"READY=1");
     child.kill().expect("it runs");
     child.wait().expect("it ends");
+}
+
+#[test]
+fn cluster_id_variable_applies_only_to_a_new_cluster() {
+    let data = tempfile::tempdir().expect("a folder");
+    let starts = [("first", None), ("second", Some("to cluster first")), ("../x", Some("digits"))];
+    for (id, warning) in starts {
+        let mut serve = harness::server::klog();
+        serve.args(["serve", "--from-env", "--listen", "127.0.0.1:0", "--data-dir"]);
+        let node = Running::start(serve.arg(data.path()).env("CLUSTER_ID", id), b"");
+        node.wait_for_lines(1, PATIENCE);
+        let log = node.stop(PATIENCE).stderr;
+        assert!(log.contains("Transitioning from RECOVERY to RUNNING"), "{log}");
+        assert!(warning.map_or(!log.contains("CLUSTER_ID"), |it| log.contains(it)), "{log}");
+        let stored = fs::read_to_string(data.path().join("meta.properties")).expect("the file");
+        assert!(stored.contains("cluster.id=first\n"), "{stored}");
+    }
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Settings from outside the config file: `KAFKA_*` variables, and the placeholders of Kafka's config
 //! providers (KIP-297).
 
+use std::path::Path;
+
 use klog_base::Order as _;
 use klog_config::{ConfigError, Entry, Source};
 use klog_login::Placeholders;
@@ -41,6 +43,28 @@ pub fn entries(args: &Args) -> Vec<Entry> {
         shared: true,
     };
     if args.from_env { variables().into_iter().map(entry).collect() } else { Vec::new() }
+}
+
+/// The id for a new cluster, with `--from-env`.
+pub fn cluster_id(args: &Args) -> Option<String> {
+    let id = std::env::var("CLUSTER_ID").ok().filter(|id| args.from_env && !id.is_empty())?;
+    // The id becomes a line of meta.properties, and a directory in a bucket.
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_+=".contains(it);
+    if id.len() > 255 || !id.chars().all(is_plain) {
+        tracing::warn!("CLUSTER_ID is ignored: it may have up to 255 letters, digits and -_+=");
+        return None;
+    }
+    Some(id)
+}
+
+/// Logs the words of Apache Kafka that Testcontainers and scripts wait for. `wanted` is from
+/// [`cluster_id`].
+pub fn announce_start(wanted: Option<String>, metadata_dir: &Path) {
+    let found = klog_joining::properties_in(metadata_dir).map(|it| it.cluster_id);
+    if let Some((wanted, found)) = wanted.zip(found).filter(|(wanted, found)| wanted != found) {
+        tracing::warn!("CLUSTER_ID {wanted} is ignored: this node belongs to cluster {found}");
+    }
+    tracing::info!("ready (Transitioning from RECOVERY to RUNNING; Kafka Server started)");
 }
 
 pub fn warn_if_ignored(args: &Args) {

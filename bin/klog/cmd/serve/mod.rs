@@ -59,6 +59,7 @@ fn run_node(
 ) -> anyhow::Result<()> {
     let mut loaded = settings::load(args, place.settings.clone())?;
     adopt_id(&mut loaded.config, &Os::real());
+    loaded.config.quorum.new_cluster_id = environment::cluster_id(args);
     if neighbours::has_any(args) {
         (loaded.config.quorum.auto_join, loaded.config.quorum.joins_in_pairs) = (true, true);
         loaded.config.quorum.has_id_by_place = place.has_id_by_place;
@@ -84,7 +85,7 @@ fn run_node(
     }
     neighbours::require_listener(args, &loaded.config)?;
     loaded.config.log_dirs.iter().try_for_each(|dir| cluster::refuse_cluster(dir))?;
-    runtime.block_on(serve(loaded.config, loggers, args.supervised))
+    runtime.block_on(serve(loaded.config, loggers, args))
 }
 
 /// Reports a valid configuration, the node's role, the certificates of its listeners, and lines about
@@ -146,11 +147,7 @@ async fn issuers(config: &BrokerConfig) -> anyhow::Result<String> {
     Ok(lines)
 }
 
-async fn serve(
-    mut config: BrokerConfig,
-    loggers: Loggers,
-    is_supervised: bool,
-) -> anyhow::Result<()> {
+async fn serve(mut config: BrokerConfig, loggers: Loggers, args: &Args) -> anyhow::Result<()> {
     // Log lines and hints name directories: absolute paths are valid wherever they are read.
     for dir in config.log_dirs.iter_mut().chain(&mut config.metadata_log_dir) {
         *dir = std::path::absolute(&*dir)
@@ -164,8 +161,9 @@ async fn serve(
     let mut signals = Signals::install()?;
     let metadata = config.metadata_dir().to_owned();
     let dirs = config.log_dirs.clone();
+    let wanted_id = config.quorum.new_cluster_id.clone();
     let joins_cluster = config.topology() != Topology::Standalone;
-    let cluster_stops = end_of_stdin(is_supervised);
+    let cluster_stops = end_of_stdin(args.supervised);
     tokio::pin!(cluster_stops);
     let broker = tokio::select! {
         started = Broker::start(config, Os::real(), loggers) => {
@@ -180,6 +178,9 @@ async fn serve(
         () = &mut cluster_stops => return Ok(()),
     };
     log_start(broker.node_id(), &dirs, &broker);
+    if args.from_env {
+        environment::announce_start(wanted_id, &metadata);
+    }
     print_addresses(&broker)?;
     if let Err(error) = ready::notify(std::env::var_os("NOTIFY_SOCKET").as_deref()) {
         tracing::warn!(%error, "cannot notify the service manager through NOTIFY_SOCKET");
