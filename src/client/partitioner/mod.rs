@@ -6,9 +6,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use super::record::ProducerRecord;
+
 pub use murmur2::murmur2;
 
-/// The parts of a record that a partitioner may use.
+/// The parts of a record that most partitioners use; [`Partitioner::choose_for_record`] gets all.
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionerInput<'a> {
     pub topic: &'a str,
@@ -30,6 +32,13 @@ pub enum PartitionChoice {
 pub trait Partitioner: Send + Sync + fmt::Debug {
     /// Chooses one of `partitions` partitions (at least 1).
     fn choose(&self, record: PartitionerInput<'_>, partitions: u32) -> PartitionChoice;
+
+    /// Chooses by the whole record, with its headers. The producer calls this method, whose default
+    /// calls [`Self::choose`].
+    fn choose_for_record(&self, record: &ProducerRecord, partitions: u32) -> PartitionChoice {
+        let (key, value) = (record.key.as_deref(), record.value.as_deref());
+        self.choose(PartitionerInput { topic: record.topic.as_str(), key, value }, partitions)
+    }
 }
 
 /// Java's default: murmur2 of the key; sticky without a key.

@@ -36,7 +36,7 @@ use self::transaction::{Transaction, TransactionError};
 use super::config::ProducerConfig;
 use super::error::{ClientError, ProduceError};
 use super::handle::Client;
-use super::partitioner::{PartitionChoice, PartitionerInput};
+use super::partitioner::PartitionChoice;
 use super::record::{ProducerRecord, RecordMetadata};
 use klog_base::TopicName;
 use klog_record::HEADER_LEN;
@@ -306,11 +306,7 @@ impl ProducerShared {
             Some(partition) => {
                 PartitionChoice::Partition(u32::try_from(partition).unwrap_or(u32::MAX))
             }
-            None => {
-                let (key, value) = (record.key.as_deref(), record.value.as_deref());
-                let routed = PartitionerInput { topic: topic.name(), key, value };
-                self.config.partitioner.choose(routed, count as u32)
-            }
+            None => self.config.partitioner.choose_for_record(record, count as u32),
         };
         let queue = match choice {
             PartitionChoice::Partition(index) => queues.get(index as usize).ok_or_else(|| {

@@ -24,10 +24,6 @@ impl TopicQueues {
         TopicQueues { name, queues: ArcSwap::default(), sticky }
     }
 
-    pub(super) fn name(&self) -> &str {
-        &self.name
-    }
-
     pub(super) fn queues(&self) -> Guard<Arc<Vec<Arc<Queue>>>> {
         self.queues.load()
     }

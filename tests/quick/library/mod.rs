@@ -2,4 +2,5 @@
 
 mod broker;
 mod client;
+mod partitioner;
 mod released_names;
