@@ -63,9 +63,9 @@ pub use admin::{
 };
 pub use assignor::Assignor;
 pub use config::{
-    Acks, AddressFamily, ClientConfig, Compression, ConsumerConfig, GroupConfig, Isolation,
-    OffsetReset, ProducerConfig, PropertyError, Role, parse_bootstrap_servers, parse_properties,
-    shared_properties,
+    Acks, AddressFamily, ClientConfig, Compression, ConsumerConfig, GroupConfig, GroupProtocol,
+    Isolation, OffsetReset, ProducerConfig, PropertyError, Role, parse_bootstrap_servers,
+    parse_properties, shared_properties,
 };
 pub use consumer::{Consumer, Watermarks};
 #[allow(deprecated)]

@@ -4,12 +4,22 @@
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::time::Duration;
 
+use bytestring::ByteString;
+
+use klog_base::TopicId;
+
 pub(super) fn random_u32() -> u32 {
     let mut bytes = [0; 4];
     match getrandom::fill(&mut bytes) {
         Ok(()) => u32::from_ne_bytes(bytes),
         Err(_) => RandomState::new().build_hasher().finish() as u32,
     }
+}
+
+/// The id of a new member of a consumer or share group, in the form of Kafka's UUIDs.
+pub(super) fn member_id() -> ByteString {
+    let id = (0..4).fold(0, |id, _| id << 32 | u128::from(random_u32()));
+    TopicId(id.to_be_bytes()).to_string().into()
 }
 
 /// Doubles `base` per failure, up to `max`, with a jitter of 20 %, so that clients do not retry in

@@ -1,6 +1,7 @@
 //! The third tier, `tests/run --long`: tests that take long or measure time. They need a quiet machine.
 //! `tests/long/run` lists them, together with the long forms of tests of the other tiers.
 
+mod consumer_protocol;
 mod failover;
 mod lost_machine;
 mod matrix;

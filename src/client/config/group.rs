@@ -5,6 +5,30 @@ use std::time::Duration;
 use super::value::{self, Expected};
 use crate::assignor::Assignor;
 
+/// The protocol with which a member joins its group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum GroupProtocol {
+    /// One of the members assigns the partitions.
+    Classic,
+    /// The coordinator assigns the partitions, and sets the session timeout and the heartbeat
+    /// interval (KIP-848). Needs klog, or Apache Kafka 4.0 or later.
+    Consumer,
+}
+
+impl GroupProtocol {
+    /// The protocol's name, and the properties that only the other protocol uses.
+    pub(super) fn unused_properties(self) -> (&'static str, &'static [&'static str]) {
+        match self {
+            GroupProtocol::Classic => ("classic", &["group.remote.assignor"]),
+            GroupProtocol::Consumer => (
+                "consumer",
+                &["session.timeout.ms", "heartbeat.interval.ms", "partition.assignment.strategy"],
+            ),
+        }
+    }
+}
+
 /// Settings of a member of a consumer group.
 #[derive(Clone, Debug)]
 pub struct GroupConfig {
@@ -29,6 +53,12 @@ pub struct GroupConfig {
     /// Whether a poll marks the records of earlier polls as processed, for the next commit.
     /// `enable.auto.offset.store`
     pub auto_store: bool,
+    /// Only the classic protocol uses `session_timeout`, `heartbeat_interval` and `assignors`.
+    /// `group.protocol`
+    pub protocol: GroupProtocol,
+    /// The coordinator's assignor in the consumer protocol, such as `uniform` or `range`; None for
+    /// its default. `group.remote.assignor`
+    pub remote_assignor: Option<String>,
 }
 
 /// Kafka's default.
@@ -45,11 +75,22 @@ impl Default for GroupConfig {
             assignors: vec![Assignor::CooperativeSticky],
             auto_commit: Some(COMMIT_INTERVAL),
             auto_store: true,
+            protocol: GroupProtocol::Classic,
+            remote_assignor: None,
         }
     }
 }
 
 impl GroupConfig {
+    pub(super) fn set_protocol(&mut self, text: &str) -> Result<(), Expected> {
+        self.protocol = match &*text.to_ascii_lowercase() {
+            "classic" => GroupProtocol::Classic,
+            "consumer" => GroupProtocol::Consumer,
+            _ => return Err("classic or consumer"),
+        };
+        Ok(())
+    }
+
     pub(super) fn set_auto_commit(&mut self, text: &str) -> Result<(), Expected> {
         let every = self.auto_commit.unwrap_or(COMMIT_INTERVAL);
         self.auto_commit = value::boolean(text)?.then_some(every);

@@ -10,7 +10,7 @@ mod supported;
 mod unsupported;
 mod value;
 
-pub use group::GroupConfig;
+pub use group::{GroupConfig, GroupProtocol};
 pub use klog_net::AddressFamily;
 pub use properties::{PropertyError, Role};
 pub use properties_file::{parse_properties, shared_properties};

@@ -149,6 +149,11 @@ impl ConsumerConfig {
             }
         }
         let given = |name: &str| entries.iter().rev().find(|(n, _)| n == name).map(|(_, v)| v);
+        // No error, unlike in Java: the files that services hand out set `session.timeout.ms`.
+        let (protocol, unused) = config.group.protocol.unused_properties();
+        for name in unused.iter().filter(|name| given(name).is_some()) {
+            tracing::warn!("`{name}` has no effect with group.protocol={protocol}");
+        }
         let heartbeat = given("heartbeat.interval.ms");
         if let Err((name, wanted)) = config.group.settle_heartbeat(heartbeat.is_some()) {
             problems.push(bad_value(name, heartbeat.map_or("", |v| v), wanted));
@@ -167,6 +172,8 @@ pub(super) fn lookup(name: &str, role: Role) -> Result<&'static Setter, Property
     if let Some((_, setter)) = supported().find(|(names, _)| names.contains(&name)) {
         let belongs_to = match setter {
             Setter::Producer(_) => Role::Producer,
+            // Scripts pass this property to commands of every role.
+            Setter::Consumer(_) if name == "group.protocol" => role,
             Setter::Consumer(_) => Role::Consumer,
             Setter::Client(_)
             | Setter::ClientAndProducer(..)

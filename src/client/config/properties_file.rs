@@ -73,6 +73,14 @@ fn usage(role: Role, name: &str, value: &str, protocol: Option<Protocol>) -> Usa
             let why = PropertyError::WrongRole { name: name.into(), belongs_to: Role::Consumer };
             return Usage::Ignored(why);
         }
+        // `streams` is for Kafka Streams, whose file other clients may share.
+        Ok(_)
+            if name == "group.protocol"
+                && (role != Role::Consumer || value.eq_ignore_ascii_case("streams")) =>
+        {
+            let reason = "it is meant for another kind of client";
+            return Usage::Ignored(PropertyError::NotHonoured { name: name.into(), reason });
+        }
         Ok(setter) => setter,
         Err(why @ PropertyError::WrongRole { .. }) => return Usage::Ignored(why),
         Err(why) if is_security(name, &why) => {

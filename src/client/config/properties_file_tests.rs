@@ -42,7 +42,10 @@ fn shared_file_gives_each_role_its_properties() {
     let all = ["bootstrap.servers", "client.dns.lookup", "security.protocol"];
     assert_eq!(names(Role::Admin), all);
     assert_eq!(names(Role::Producer), [all[0], all[1], "acks", all[2]]);
-    assert_eq!(names(Role::Consumer), [all[0], all[1], "session.timeout.ms", all[2]]);
+    assert_eq!(
+        names(Role::Consumer),
+        [all[0], all[1], "session.timeout.ms", "group.protocol", all[2]]
+    );
 }
 
 #[test]

@@ -133,6 +133,8 @@ const SUPPORTED: &[(&[&str], Setter)] = &[
     (&["isolation.level"], Consumer(set!(isolation = value::isolation))),
     (&["group.id"], Consumer(|c, v| { c.group.id = Some(v.into()); Ok(()) })),
     (&["group.instance.id"], Consumer(|c, v| { c.group.instance_id = Some(v.into()); Ok(()) })),
+    (&["group.protocol"], Consumer(|c, v| c.group.set_protocol(v))),
+    (&["group.remote.assignor"], Consumer(|c, v| { c.group.remote_assignor = (!v.is_empty()).then(|| v.into()); Ok(()) })),
     (&["session.timeout.ms"], Consumer(|c, v| { c.group.session_timeout = value::millis(v)?; Ok(()) })),
     (&["heartbeat.interval.ms"], Consumer(|c, v| { c.group.heartbeat_interval = value::millis(v)?; Ok(()) })),
     (&["max.poll.interval.ms"], Consumer(|c, v| { c.group.max_poll_interval = value::millis(v)?; Ok(()) })),
@@ -142,7 +144,6 @@ const SUPPORTED: &[(&[&str], Setter)] = &[
     (&["enable.auto.offset.store"], Consumer(|c, v| { c.group.auto_store = value::boolean(v)?; Ok(()) })),
     (&["check.crcs"], Consumer(set!(check_crcs = value::boolean))),
 
-    (&["group.protocol"], lenient(CONSUMERS, &["classic"], "classic: klog's client speaks the classic group protocol")),
     (&["group.protocol.type"], strict(CONSUMERS, &["consumer"], "consumer")),
     (&["offset.store.method"], strict(CONSUMERS, &["broker"], "broker: offsets are stored by the group coordinator")),
     (&["client.dns.lookup"], strict(ALL, &["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"], "use_all_dns_ips or resolve_canonical_bootstrap_servers_only")),

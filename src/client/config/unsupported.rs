@@ -40,8 +40,8 @@ pub(super) const UNSUPPORTED: &[(&str, &[&str])] = &[
         &["coordinator.query.interval.ms", "offset.store.path", "offset.store.sync.interval.ms"],
     ),
     (
-        "klog's client uses the classic group protocol, which has no server-side assignors and no share groups",
-        &["group.remote.assignor", "share.acknowledgement.mode", "share.acquire.mode"],
+        "klog's share consumer is set up by options or by `ShareConfig`",
+        &["share.acknowledgement.mode", "share.acquire.mode"],
     ),
     (
         "it configures code of another client",

@@ -74,12 +74,15 @@ pub(super) async fn commit(shared: &GroupShared, within: Duration) -> Result<(),
     loop {
         let (dirty, member) = {
             let state = shared.state.lock();
-            (state.offsets.dirty(), shared.member_generation(&state.member))
+            let mut dirty = state.offsets.dirty();
+            if dirty.is_empty() {
+                return Ok(());
+            }
+            // The member may have joined again before a poll has reported its lost partitions.
+            dirty.retain(|key, _| state.member.owns(key));
+            (dirty, shared.member_generation(&state.member))
         };
-        if dirty.is_empty() {
-            return Ok(());
-        }
-        if member.generation < 0 {
+        if dirty.is_empty() || member.generation < 0 {
             return Err(GroupError::NotMember);
         }
         let cause = match try_commit(shared, &dirty, &member).await {
@@ -177,6 +180,12 @@ impl GroupShared {
             // A cooperative member commits while it joins: the coordinator may be in the next
             // generation before the JoinGroup response arrives.
             E::IllegalGeneration if state.member.is_joining() => CommitResult::Retry(refused),
+            // The next heartbeat returns the current epoch, or fences the member.
+            E::StaleMemberEpoch | E::FencedMemberEpoch | E::GroupIdNotFound => {
+                state.member.request_heartbeat(Instant::now());
+                self.membership.notify_one();
+                CommitResult::Retry(refused)
+            }
             E::UnknownMemberId | E::IllegalGeneration | E::FencedInstanceId => {
                 state.member.on_refused(code, Instant::now());
                 self.membership.notify_one();

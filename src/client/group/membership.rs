@@ -1,5 +1,5 @@
-//! The task that keeps a member in its group. Sends the requests that [`Member::step`] returns, and
-//! reports their results to the member.
+//! The task that keeps a member in its group with the classic protocol. Sends the requests that
+//! [`Member::step`] returns, and reports their results to the member.
 //!
 //! [`Member::step`]: super::member::Member::step
 
@@ -23,7 +23,7 @@ use klog_wire::leave_group::LeaveGroupRequest;
 const REBALANCE_GRACE: Duration = Duration::from_secs(5);
 
 /// Longest time for leaving the group.
-const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs until the member has left the group.
 pub(super) async fn run(shared: Arc<GroupShared>) {
@@ -117,7 +117,7 @@ async fn join(
 }
 
 /// Returns once the program closes the consumer.
-async fn until_closing(shared: &GroupShared) {
+pub(super) async fn until_closing(shared: &GroupShared) {
     while !shared.state.lock().member.is_closing() {
         shared.membership.notified().await;
     }

@@ -1,4 +1,4 @@
-//! A consumer that is a member of a consumer group, with the classic protocol.
+//! A consumer that is a member of a consumer group, with the classic or the consumer protocol.
 //!
 //! A task joins the group and sends heartbeats, independent of the program; another one fetches
 //! and commits offsets. The program polls for records and for changes of its assignment. A
@@ -6,6 +6,7 @@
 //! and can finish its work and commit.
 
 mod commit;
+mod consumer_protocol;
 mod leader;
 mod member;
 #[cfg(test)]
@@ -19,11 +20,13 @@ mod stored_offsets;
 mod subscription;
 
 use std::collections::BTreeSet;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::Notify;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -31,10 +34,10 @@ use super::subscription::Subscription;
 
 use self::member::{Member, MemberConfig, RebalanceEvent};
 use self::stored_offsets::StoredOffsets;
-use super::config::ConsumerConfig;
+use super::config::{ConsumerConfig, GroupProtocol};
 use super::consumer::{Consumer, InitialPosition};
 use super::coordinator::{Coordinator, CoordinatorType};
-use super::error::{ConsumeError, GroupError};
+use super::error::{ClientError, ConsumeError, GroupError};
 use super::group_offsets::CommittedOffset;
 use super::handle::{Client, Purpose};
 use super::producer::transaction::GroupMetadata;
@@ -47,7 +50,7 @@ use klog_base::{TopicName, TopicPartition};
 pub struct GroupConsumer {
     shared: Arc<GroupShared>,
     stop: CancellationToken,
-    membership: tokio::task::JoinHandle<()>,
+    membership: JoinHandle<()>,
 }
 
 /// The result of [`GroupConsumer::poll`]: records, or a change of the assignment.
@@ -96,6 +99,8 @@ struct MembershipState {
     topics: Option<BTreeSet<TopicName>>,
     /// Whether [`GroupConsumer::commit_soon`] was called.
     commit_soon: bool,
+    /// The error that ended the membership, if its code needs the message.
+    refusal: Option<ClientError>,
 }
 
 impl Drop for GroupConsumer {
@@ -126,9 +131,11 @@ impl GroupConsumer {
     ) -> Result<GroupConsumer, GroupError> {
         let group = &config.group;
         let id = group.id.clone().filter(|id| !id.is_empty()).ok_or(GroupError::NoGroup)?;
+        let is_classic = group.protocol == GroupProtocol::Classic;
         let member_config = MemberConfig {
-            cooperative: group.assignors.iter().all(|assignor| assignor.is_cooperative()),
-            is_static: group.instance_id.is_some(),
+            cooperative: !is_classic
+                || group.assignors.iter().all(|assignor| assignor.is_cooperative()),
+            is_static: is_classic && group.instance_id.is_some(),
             heartbeat_interval: group.heartbeat_interval,
             max_poll_interval: group.max_poll_interval,
         };
@@ -140,6 +147,7 @@ impl GroupConsumer {
             offsets: StoredOffsets::default(),
             topics: subscription.named(),
             commit_soon: false,
+            refusal: None,
         };
         let shared = Arc::new(GroupShared {
             client: client.clone(),
@@ -155,9 +163,12 @@ impl GroupConsumer {
             events: Notify::new(),
         });
         let stop = CancellationToken::new();
-        let membership = tokio::spawn(until(stop.clone(), membership::run(shared.clone())));
-        tokio::spawn(until(stop.clone(), commit::run_offset_task(shared.clone())));
-        tokio::spawn(until(stop.clone(), subscription::watch(shared.clone())));
+        let membership = match is_classic {
+            true => spawn_until(&stop, Box::pin(membership::run(shared.clone()))),
+            false => spawn_until(&stop, Box::pin(consumer_protocol::run(shared.clone()))),
+        };
+        spawn_until(&stop, Box::pin(commit::run_offset_task(shared.clone())));
+        spawn_until(&stop, Box::pin(subscription::watch(shared.clone())));
         Ok(GroupConsumer { shared, stop, membership })
     }
 
@@ -238,8 +249,9 @@ impl GroupConsumer {
         let shared = &*self.shared;
         let mut state = shared.state.lock();
         let Some(event) = state.member.next_event() else {
-            let failed = state.member.failed;
-            return failed.map_or(Ok(None), |code| Err(shared.refused(code).into()));
+            let Some(code) = state.member.failed else { return Ok(None) };
+            let refusal = state.refusal.clone().map(GroupError::Client);
+            return Err(refusal.unwrap_or_else(|| shared.refused(code)).into());
         };
         let list = |keys: BTreeSet<TopicPartition>| {
             keys.into_iter().map(TopicPartition::into_parts).collect()
@@ -331,8 +343,15 @@ impl GroupConsumer {
 
     /// The current membership, for `TransactionalProducer::send_offsets`. Changes with each
     /// rebalance. If transactions commit the offsets, set `config.group.auto_commit` to `None`.
+    ///
+    /// After a loss of partitions, this is the former membership until a poll reports the next
+    /// assignment. So a transaction cannot commit records that another member reads again.
     pub fn group_metadata(&self) -> GroupMetadata {
-        let identity = self.shared.member_generation(&self.shared.state.lock().member);
+        let member = &self.shared.state.lock().member;
+        let mut identity = self.shared.member_generation(member);
+        if let Some(former) = member.lost_as.clone() {
+            (identity.member_id, identity.generation) = former;
+        }
         GroupMetadata {
             group_id: identity.group_id.to_string(),
             generation: identity.generation,
@@ -382,9 +401,15 @@ fn start(committed: Option<&CommittedOffset>, reset: Option<StartAt>) -> Initial
     }
 }
 
-async fn until(stop: CancellationToken, task: impl Future<Output = ()>) {
-    tokio::select! {
-        () = task => {}
-        () = stop.cancelled() => {}
-    }
+fn spawn_until(
+    stop: &CancellationToken,
+    task: Pin<Box<dyn Future<Output = ()> + Send>>,
+) -> JoinHandle<()> {
+    let stop = stop.clone();
+    tokio::spawn(async move {
+        tokio::select! {
+            () = task => {}
+            () = stop.cancelled() => {}
+        }
+    })
 }

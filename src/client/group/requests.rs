@@ -9,8 +9,10 @@ use bytestring::ByteString;
 use super::super::assignor::{Assignments, Assignor};
 use super::super::config::GroupConfig;
 use super::super::group_offsets::{self, CommittedOffset};
+use super::member::MemberReport;
 use klog_assignment::protocol::{Assignment, CONSUMER, NEWEST, PartitionsByName, Subscription};
 use klog_base::{TopicName, TopicPartition, group_by_topic};
+use klog_wire::consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, TopicPartitions};
 use klog_wire::heartbeat::HeartbeatRequest;
 use klog_wire::join_group::{JoinGroupRequest, JoinGroupRequestProtocol};
 use klog_wire::leave_group::{LeaveGroupRequest, MemberIdentity};
@@ -111,6 +113,40 @@ pub(super) fn heartbeat(member: &MemberGeneration) -> HeartbeatRequest {
         member_id: member.member_id.clone(),
         group_instance_id: member.instance_id.clone(),
         ..Default::default()
+    }
+}
+
+/// With a report the request has all fields, and the response then has the whole assignment.
+pub(super) fn consumer_heartbeat(
+    member: MemberGeneration,
+    config: &GroupConfig,
+    rack: &str,
+    report: Option<MemberReport>,
+) -> ConsumerGroupHeartbeatRequest {
+    let request = ConsumerGroupHeartbeatRequest {
+        group_id: member.group_id,
+        member_id: member.member_id,
+        member_epoch: member.generation,
+        instance_id: member.instance_id,
+        ..Default::default()
+    };
+    let Some(report) = report else { return request };
+    let mut owned: Vec<TopicPartitions> = Vec::new();
+    for &(topic_id, at) in &report.owned {
+        match owned.last_mut().filter(|last| last.topic_id == topic_id) {
+            Some(last) => last.partitions.push(at),
+            None => {
+                owned.push(TopicPartitions { topic_id, partitions: vec![at], ..Default::default() })
+            }
+        }
+    }
+    ConsumerGroupHeartbeatRequest {
+        rack_id: Some(rack).filter(|rack| !rack.is_empty()).map(Into::into),
+        rebalance_timeout_ms: millis(config.max_poll_interval),
+        subscribed_topic_names: Some(report.topics.iter().map(|it| it.as_str().into()).collect()),
+        server_assignor: config.remote_assignor.as_deref().map(Into::into),
+        topic_partitions: Some(owned),
+        ..request
     }
 }
 

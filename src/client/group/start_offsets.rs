@@ -11,7 +11,10 @@ use klog_base::ErrorCode;
 /// # Errors
 /// The error of the request or of one partition. Offsets of other partitions are still applied.
 pub(super) async fn fetch_start_offsets(shared: &GroupShared) -> Result<(), ClientError> {
-    let wanted = shared.state.lock().member.partitions_without_offset();
+    let (wanted, generation) = {
+        let member = &shared.state.lock().member;
+        (member.partitions_without_offset(), member.generation)
+    };
     if wanted.is_empty() {
         return Ok(());
     }
@@ -30,6 +33,11 @@ pub(super) async fn fetch_start_offsets(shared: &GroupShared) -> Result<(), Clie
         group_offsets::by_partition(group.topics).into_iter().collect();
     let mut failed = Ok(());
     let mut state = shared.state.lock();
+    if state.member.generation != generation {
+        // Another member may have owned the partitions in between, and committed.
+        shared.bookkeeping.notify_one();
+        return Ok(());
+    }
     for key in wanted {
         match offsets.remove(&key).unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)) {
             Ok(committed) => state.member.on_committed(&key, committed),

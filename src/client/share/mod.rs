@@ -11,7 +11,6 @@ mod session;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use bytestring::ByteString;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -19,7 +18,7 @@ use self::heartbeats::{Assignment, Member};
 use self::session::{Closing, Session};
 use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
-use super::random::random_u32;
+use super::random::member_id;
 use super::record::ConsumedRecord;
 use klog_base::{TopicId, TopicName};
 
@@ -93,9 +92,7 @@ impl ShareConsumer {
         topics: &[TopicName],
         config: ShareConfig,
     ) -> ShareConsumer {
-        let id = (0..4).fold(0, |id, _| id << 32 | u128::from(random_u32()));
-        let id = ByteString::from(TopicId(id.to_be_bytes()).to_string());
-        let member = Member::new(client, group, id);
+        let member = Member::new(client, group, member_id());
         let (sender, assignment) = watch::channel(Ok(Assignment::new()));
         client.track(topics);
         ShareConsumer {

@@ -93,8 +93,14 @@ const SETTINGS: [&str; 3] =
 
 fn klog(address: &str, assignor: &str) -> Command {
     let mut command = checkout::klog();
-    command.args(["consume", "t", "-g", "g", "-v", "-b", address, "--assignor", assignor]);
+    command.args(["consume", "t", "-g", "g", "-v", "-b", address]);
     command.args(["--template", r"record %p %o %v\n", "-X", "client.id=klog"]);
+    if let Some(remote) = assignor.strip_prefix("remote-") {
+        command.args(["-X", "group.protocol=consumer", "-X"]);
+        command.arg(format!("group.remote.assignor={remote}"));
+        return command;
+    }
+    command.args(["--assignor", assignor]);
     for setting in SETTINGS {
         command.args(["-X", setting]);
     }
@@ -116,7 +122,8 @@ fn kcat(address: &str, assignor: &str) -> Command {
 }
 
 impl Member {
-    /// Starts a member, whose output lines go to `lines` together with its client.
+    /// Starts a member, whose output lines go to `lines` together with its client. The assignor
+    /// `remote-NAME` selects the consumer protocol in klog, Java and confluent-kafka.
     pub fn start(
         client: Client,
         address: &str,
@@ -140,6 +147,10 @@ impl Member {
         signal::send(&self.child, Signal::TERM);
     }
 
+    pub fn signal(&self, signal: Signal) {
+        signal::send(&self.child, signal);
+    }
+
     /// Sends SIGKILL.
     pub fn kill(&mut self) {
         self.child.kill().expect("a member can be killed");
@@ -151,7 +162,7 @@ impl Member {
     }
 
     /// Waits until all output of the ended process was forwarded.
-    pub fn finish(mut self) {
+    pub fn finish(&mut self) {
         if let Some(reader) = self.reader.take() {
             reader.join().expect("the reader does not panic");
         }

@@ -17,7 +17,7 @@ use crate::specs::setup::topic;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A client that refreshes its metadata every 200 ms.
-async fn client(address: &str) -> Client {
+pub(super) async fn client(address: &str) -> Client {
     let metadata_max_age = Duration::from_millis(200);
     let bootstrap = vec![address.to_owned()];
     Client::connect(ClientConfig { bootstrap, metadata_max_age, ..Default::default() })
@@ -33,11 +33,11 @@ fn config(group: &str, assignor: Assignor) -> ConsumerConfig {
     config
 }
 
-fn member(client: &Client, config: ConsumerConfig, topic: &TopicName) -> GroupConsumer {
+pub(super) fn member(client: &Client, config: ConsumerConfig, topic: &TopicName) -> GroupConsumer {
     GroupConsumer::new(client, config, Subscription::Topics(vec![topic.clone()])).unwrap()
 }
 
-async fn write(client: &Client, topic: &TopicName, partition: i32, count: usize) {
+pub(super) async fn write(client: &Client, topic: &TopicName, partition: i32, count: usize) {
     let producer = Producer::new(client, ProducerConfig::default());
     for n in 0..count {
         let record = ProducerRecord::new(topic.clone(), format!("{partition}-{n}"));
@@ -48,7 +48,7 @@ async fn write(client: &Client, topic: &TopicName, partition: i32, count: usize)
 }
 
 /// Polls until something other than an empty result arrives.
-async fn next(member: &GroupConsumer) -> GroupEvent {
+pub(super) async fn next(member: &GroupConsumer) -> GroupEvent {
     let give_up_at = Instant::now() + TIMEOUT;
     loop {
         let polled = timeout_at(give_up_at, member.poll(Duration::from_secs(1))).await;
@@ -61,7 +61,7 @@ async fn next(member: &GroupConsumer) -> GroupEvent {
 }
 
 /// Polls all members until each has the wanted number of partitions, and tracks their assignments.
-async fn poll_until_assigned(
+pub(super) async fn poll_until_assigned(
     members: &[&GroupConsumer],
     has: &mut [BTreeSet<i32>],
     wanted: &[usize],

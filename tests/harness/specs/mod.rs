@@ -2,6 +2,7 @@
 //! against klog, and the CI tier against Apache Kafka.
 
 pub mod admin;
+pub mod consumer_protocol;
 pub mod groups;
 pub mod proxy;
 pub mod records;
@@ -71,6 +72,20 @@ macro_rules! transaction_specs {
             cut_connections_break_no_transaction,
             offsets_of_a_stale_member_are_refused,
             consume_transform_produce_is_exactly_once,
+        }
+    };
+}
+
+/// Passes the names of the functions in [`consumer_protocol`] to a macro.
+#[macro_export]
+macro_rules! consumer_protocol_specs {
+    ($with:ident) => {
+        $with! {
+            members_of_both_protocols_share_a_group,
+            partition_moves_only_after_its_commit,
+            static_member_keeps_its_place_in_a_restart,
+            pattern_follows_new_and_recreated_topics,
+            removed_member_commits_nothing,
         }
     };
 }

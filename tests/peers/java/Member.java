@@ -29,11 +29,16 @@ public class Member {
         settings.put("bootstrap.servers", args[0]);
         settings.put("group.id", args[1]);
         settings.put("client.id", "java");
-        settings.put("partition.assignment.strategy", "org.apache.kafka.clients.consumer." + ASSIGNORS.get(args[3]));
         settings.put("enable.auto.commit", "false");
         settings.put("auto.offset.reset", "earliest");
-        settings.put("session.timeout.ms", "6000");
-        settings.put("heartbeat.interval.ms", "100");
+        if (args[3].startsWith("remote-")) {
+            settings.put("group.protocol", "consumer");
+            settings.put("group.remote.assignor", args[3].substring("remote-".length()));
+        } else {
+            settings.put("partition.assignment.strategy", "org.apache.kafka.clients.consumer." + ASSIGNORS.get(args[3]));
+            settings.put("session.timeout.ms", "6000");
+            settings.put("heartbeat.interval.ms", "100");
+        }
         Thread main = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(main)));
         try (KafkaConsumer<String, String> consumer =

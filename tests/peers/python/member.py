@@ -108,15 +108,17 @@ async def aiokafka(bootstrap, group, topic, assignor):
 def confluent_kafka(bootstrap, group, topic, assignor):
     from confluent_kafka import Consumer, TopicPartition
 
+    if assignor.startswith("remote-"):
+        protocol = {"group.protocol": "consumer", "group.remote.assignor": assignor.removeprefix("remote-")}
+    else:
+        protocol = {"partition.assignment.strategy": assignor, "session.timeout.ms": SESSION_MS, "heartbeat.interval.ms": HEARTBEAT_MS}
     consumer = Consumer({
         "bootstrap.servers": bootstrap,
         "group.id": group,
         "client.id": sys.argv[1],
-        "partition.assignment.strategy": assignor,
         "enable.auto.commit": False,
         "auto.offset.reset": "earliest",
-        "session.timeout.ms": SESSION_MS,
-        "heartbeat.interval.ms": HEARTBEAT_MS,
+        **protocol,
     })
     # Where each partition goes on after what was printed of it.
     printed = {}

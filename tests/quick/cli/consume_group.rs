@@ -71,6 +71,21 @@ fn group_continues_at_its_committed_offsets() {
 }
 
 #[test]
+fn consumer_protocol_continues_at_the_same_offsets() {
+    let (server, _data) = server(1, 10);
+    let new = |more: &[&str]| read(&server, &[&["-X", "group.protocol=consumer"], more].concat());
+    assert_eq!(read(&server, &["-n", "2"]), numbers(0..2));
+    assert_eq!(new(&["-n", "3", "--commit", "sync", "--assignor", "sticky"]), numbers(2..5));
+    assert_eq!(new(&["-e", "--regex", "--static-id", "a", "--assignor", "range"]), numbers(5..10));
+    let listed = server.output_of(["groups", "list", "--type", "consumer", "--format", "json"]);
+    assert!(listed.contains("range"), "{listed}");
+    let args =
+        "consume t -g g -e --static-id a -X group.protocol=consumer -X session.timeout.ms=9000";
+    let said = stderr(&server.klog(args.split(' ')).assert().success().stdout(""));
+    assert!(said.contains("`session.timeout.ms` has no effect"), "{said}");
+}
+
+#[test]
 fn only_printed_records_are_committed() {
     for commit in ["auto", "sync", "async"] {
         let (server, _data) = server(1, 10);
@@ -233,7 +248,7 @@ fn contradicting_options_are_refused() {
         (&["--static-id", "a"], "--static-id needs a group"),
         (&["-o", "stored"], "-o stored needs a group"),
         (&["-g", ""], "value is required"),
-        (&["-g", "g", "-X", "group.protocol=consumer"], "classic"),
+        (&["-g", "g", "-X", "group.protocol=new"], "classic or consumer"),
         (&["-g", "g", "-X", "heartbeat.interval.ms=50000"], "less than session.timeout.ms"),
     ] {
         let mut command = harness::server::klog_assert(["consume", "t"]);

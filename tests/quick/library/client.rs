@@ -31,3 +31,18 @@ macro_rules! specs {
 
 harness::client_specs!(specs);
 harness::transaction_specs!(specs);
+
+mod consumer_protocol {
+    use harness::specs::consumer_protocol as specs;
+
+    macro_rules! tests {
+        ($($name:ident,)*) => {
+            $(#[tokio::test(flavor = "multi_thread")]
+            async fn $name() {
+                specs::$name(klog::testing::Broker::start_with(&specs::SETTINGS).address()).await;
+            })*
+        };
+    }
+
+    harness::consumer_protocol_specs!(tests);
+}

@@ -74,7 +74,8 @@ pub struct Args {
 
     /// How the group assigns partitions [default: cooperative-sticky]
     ///
-    /// All members of a group need one assignor in common.
+    /// All members of a group need one assignor in common. With -X group.protocol=consumer the
+    /// broker assigns: by its `range` for range, and by `uniform` for the others.
     #[arg(long, value_enum, value_name = "NAME")]
     pub assignor: Option<AssignorName>,
 
@@ -275,6 +276,13 @@ pub enum AssignorName {
     Sticky,
     /// Like sticky; members keep reading partitions that do not move
     CooperativeSticky,
+}
+
+impl AssignorName {
+    /// The coordinator's assignor that replaces this one in the consumer protocol.
+    pub fn remote_name(self) -> &'static str {
+        if matches!(self, AssignorName::Range) { "range" } else { "uniform" }
+    }
 }
 
 impl From<AssignorName> for Assignor {

@@ -9,7 +9,7 @@ use std::time::Instant;
 use klog_base::TopicName;
 use klog_client::{
     Admin, Client, ClientError, CommittedOffset, ConsumeError, ConsumedRecord, ConsumerConfig,
-    GroupConsumer, GroupError, GroupEvent, StartAt,
+    GroupConsumer, GroupError, GroupEvent, GroupProtocol, StartAt,
 };
 
 use super::args::{Args, Commit};
@@ -123,6 +123,9 @@ impl GroupReader {
         let group = self.config.group.id.as_deref().unwrap_or_default();
         match has_joined {
             true => format!("group {group}: waiting for a partition, other members have them all"),
+            false if self.config.group.protocol != GroupProtocol::Classic => {
+                format!("joining group {group}")
+            }
             false => format!("joining group {group}: the broker waits 3 s for more members"),
         }
     }

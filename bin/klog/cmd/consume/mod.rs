@@ -140,6 +140,7 @@ fn settings(
     }
     if let Some(assignor) = args.assignor {
         config.group.assignors = vec![assignor.into()];
+        config.group.remote_assignor = Some(assignor.remote_name().into());
     }
     // klog stores the offset of a record only after printing the record.
     config.group.auto_store = false;

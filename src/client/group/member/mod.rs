@@ -1,10 +1,13 @@
-//! The state of a member in the classic protocol: when it joins, which partitions it owns, and
-//! which it must revoke. Pure.
+//! The state of a member of a group: when it joins, which partitions it owns, and which it must
+//! revoke. Pure. In the consumer protocol, a [`Reconciler`] drives a cooperative member, and the
+//! generation is the member epoch.
 //!
 //! During a rebalance, the partitions that the program knows of (`owned`) differ from the
 //! assignment that the coordinator sent (`target`). [`RebalanceEvent`]s tell the program about the
 //! difference. The program confirms a revocation by asking for the next event, and keeps the
 //! partitions until then.
+
+mod reconciler;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,6 +17,8 @@ use tokio::time::Instant;
 
 use super::super::group_offsets::CommittedOffset;
 use klog_base::{ErrorCode, TopicPartition};
+
+pub(super) use reconciler::{MemberReport, Reconciler};
 
 /// Longer than any wait of a member.
 const FOREVER: Duration = Duration::from_secs(3600);
@@ -71,7 +76,7 @@ enum MemberState {
 pub(super) struct MemberConfig {
     /// Keeps its partitions during a rebalance (KIP-429).
     pub(super) cooperative: bool,
-    /// Has a `group.instance.id`, and stays a member during a restart (KIP-345).
+    /// Sends no request to leave, as a classic member with a `group.instance.id` (KIP-345).
     pub(super) is_static: bool,
     pub(super) heartbeat_interval: Duration,
     pub(super) max_poll_interval: Duration,
@@ -92,6 +97,9 @@ pub(super) struct Member {
     /// Whether the program has received the [`RebalanceEvent::Revoked`] for `revoking`.
     is_revocation_announced: bool,
     lost: BTreeSet<TopicPartition>,
+    /// The id and generation in which the member lost its partitions, until the next assignment.
+    /// Transactions commit with these, so that the coordinator refuses offsets of lost partitions.
+    pub(super) lost_as: Option<(ByteString, i32)>,
     /// Committed offsets of partitions that are in `target` but not yet in `owned`.
     committed: BTreeMap<TopicPartition, Option<CommittedOffset>>,
     /// Whether an `Assigned` event is due, even if it is empty.
@@ -123,6 +131,7 @@ impl Member {
             revoking: BTreeSet::new(),
             is_revocation_announced: false,
             lost: BTreeSet::new(),
+            lost_as: None,
             committed: BTreeMap::new(),
             is_assignment_due: false,
             rejoin: false,
@@ -301,6 +310,11 @@ impl Member {
         self.rejoin = true;
     }
 
+    /// Makes the next heartbeat due no later than `at`.
+    pub(super) fn request_heartbeat(&mut self, at: Instant) {
+        self.heartbeat_at = self.heartbeat_at.min(at);
+    }
+
     /// Makes the member leave the group. A static member only stops.
     pub(super) fn close(&mut self) {
         self.state = MemberState::Closing;
@@ -357,7 +371,7 @@ impl Member {
         {
             return None;
         }
-        self.is_assignment_due = false;
+        (self.is_assignment_due, self.lost_as) = (false, None);
         let added = std::mem::take(&mut self.committed);
         self.owned.extend(added.keys().cloned());
         Some(RebalanceEvent::Assigned(added.into_iter().collect()))
@@ -395,17 +409,26 @@ impl Member {
         }
     }
 
-    /// Loses all partitions at once. A revocation that is already announced still completes with
-    /// the next poll.
+    /// Loses all partitions, and the generation.
     fn lose_partitions(&mut self) {
-        if !self.is_revocation_announced {
-            self.revoking.clear();
+        if !self.owned.is_empty() {
+            self.lost_as = Some((self.id.clone(), self.generation));
         }
-        let owned = std::mem::take(&mut self.owned);
-        self.lost.extend(owned.into_iter().filter(|key| !self.revoking.contains(key)));
-        self.target.clear();
-        self.committed.clear();
+        self.lose(&|_| true);
         (self.is_assignment_due, self.rejoin) = (false, false);
         self.generation = -1;
+    }
+
+    /// Loses partitions at once. A revocation that is already announced still completes with the
+    /// next poll.
+    fn lose(&mut self, is_lost: &dyn Fn(&TopicPartition) -> bool) {
+        if !self.is_revocation_announced {
+            self.revoking.retain(|key| !is_lost(key));
+        }
+        let lost = self.owned.iter().filter(|key| is_lost(key) && !self.revoking.contains(key));
+        self.lost.extend(lost.cloned());
+        self.owned.retain(|key| !is_lost(key));
+        self.target.retain(|key| !is_lost(key));
+        self.committed.retain(|key, _| !is_lost(key));
     }
 }
