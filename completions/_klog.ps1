@@ -1285,6 +1285,8 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
         }
         'klog;cluster;recover' {
             [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'The directory with the controller''s metadata log')
+            [CompletionResult]::new('-X', '-X ', [CompletionResultType]::ParameterName, 'Also look for running controllers through klog.proxy or klog.address.map')
+            [CompletionResult]::new('--property', '--property', [CompletionResultType]::ParameterName, 'Also look for running controllers through klog.proxy or klog.address.map')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours')
             [CompletionResult]::new('--as-copy', '--as-copy', [CompletionResultType]::ParameterName, 'Make restored directories a cluster of their own, which can run beside the original')
             [CompletionResult]::new('--moved', '--moved', [CompletionResultType]::ParameterName, 'Say that this copied directory is the only one, and has not lost anything')

@@ -1229,6 +1229,8 @@ set edit:completion:arg-completer[klog] = {|@words|
         }
         &'klog;cluster;recover'= {
             cand --data-dir 'The directory with the controller''s metadata log'
+            cand -X 'Also look for running controllers through klog.proxy or klog.address.map'
+            cand --property 'Also look for running controllers through klog.proxy or klog.address.map'
             cand --color 'When to use colours'
             cand --as-copy 'Make restored directories a cluster of their own, which can run beside the original'
             cand --moved 'Say that this copied directory is the only one, and has not lost anything'

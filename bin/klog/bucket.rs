@@ -5,7 +5,7 @@ use klog_remote::RemoteFolder;
 use klog_remote::catalog::Catalog;
 
 use crate::exit::{advise, usage};
-use crate::values;
+use crate::{tunnel, values};
 
 /// The settings of a bucket.
 #[derive(clap::Args, Clone, Debug)]
@@ -14,16 +14,26 @@ pub struct BucketArgs {
     ///
     /// The keys are the broker's: klog.remote.endpoint, .region, .access.key.id,
     /// .secret.access.key, .credentials.file and .machine.role. The defaults come from AWS_ENDPOINT_URL,
-    /// AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
+    /// AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. klog.proxy and
+    /// klog.address.map reach the bucket through a tunnel.
     #[arg(long = "set", value_name = "KEY=VALUE", value_parser = values::key_value)]
     settings: Vec<(String, String)>,
 }
 
 impl BucketArgs {
+    /// Uses the tunnel of these client properties, unless `--set` overrides it.
+    pub fn inherit_tunnel(&mut self, mut properties: Vec<(String, String)>) {
+        properties.retain(|(name, _)| tunnel::is_property(name));
+        self.settings.splice(..0, properties);
+    }
+
     /// # Errors
     /// If the settings are not valid.
     pub fn open(&self, url: &BucketUrl) -> anyhow::Result<RemoteFolder> {
-        Ok(RemoteFolder::open(url, &RemoteConfig::of(&self.settings).map_err(usage)?)?)
+        let mut settings = self.settings.clone();
+        settings.retain(|(name, _)| !tunnel::is_property(name));
+        let config = RemoteConfig::of(&settings).map_err(usage)?;
+        Ok(RemoteFolder::open_through(url, &config, tunnel::dialer(&self.settings)?)?)
     }
 
     /// Reads the list of topics at `url`.

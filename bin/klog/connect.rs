@@ -17,8 +17,8 @@ use tokio::time::Instant;
 use crate::client_args::{ClientArgs, names_servers};
 use crate::exit::{Hint as _, advise, usage};
 use crate::output::with_times;
-use crate::profile;
 use crate::security::protocol_hint;
+use crate::{profile, tunnel};
 
 /// A running broker answers sooner. Later klog looks for the cause.
 const USUAL: Duration = Duration::from_millis(300);
@@ -30,7 +30,7 @@ static BOOTSTRAP: OnceLock<Vec<String>> = OnceLock::new();
 /// Client properties: those of the file first, then -X, then the other options.
 #[derive(Clone)]
 pub struct Properties {
-    entries: Vec<(String, String)>,
+    pub entries: Vec<(String, String)>,
     /// Those for a schema registry.
     registry: Vec<(String, String)>,
     /// The fault of a placeholder among them.
@@ -137,14 +137,11 @@ impl Properties {
             ClientConfig::from_properties(Role::Admin, &self.of_role(Role::Admin).entries);
         let sasl = brokers.ok().and_then(|config| config.security.sasl);
         // A fault in the brokers' other properties must not lead around the proxy.
-        let mut route = self.entries.clone();
-        route.retain(|(name, _)| name == "klog.proxy" || name == "klog.address.map");
-        let route =
-            ClientConfig::from_properties(Role::Admin, &route).map_err(|it| refused(&it))?;
+        let dialer = tunnel::dialer(&self.entries)?;
         let mut settings = Settings::new(&entries, tls, sasl.as_ref())
             .map_err(|error| usage(error.to_string()))?;
         if let Some(settings) = &mut settings {
-            settings.dialer = route.security.dialer;
+            settings.dialer = dialer;
         }
         Ok(settings)
     }
@@ -274,7 +271,8 @@ fn advertised_address<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a str> {
     else {
         return None;
     };
-    (cause.security().is_none() && !connected_servers()?.contains(address)).then_some(address)
+    let is_explained = cause.security().is_some() || protocol_hint(cause).is_some();
+    (!is_explained && !connected_servers()?.contains(address)).then_some(address)
 }
 
 async fn explain_wait(
@@ -478,9 +476,9 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::InconsistentGroupProtocol => Some(
             "a share group needs --share; the members of other groups need a common --assignor",
         ),
-        ErrorCode::FencedInstanceId => {
-            Some("another member of the group uses the same --static-id")
-        }
+        ErrorCode::FencedInstanceId | ErrorCode::UnreleasedInstanceId => Some(
+            "another member of the group uses the same --static-id, or has crashed and its session has not expired",
+        ),
         ErrorCode::InvalidSessionTimeout => {
             Some("the broker's group.*.session.timeout.ms limit -X session.timeout.ms=MS")
         }

@@ -28,6 +28,7 @@ mod security;
 mod selection;
 mod signals;
 mod survey;
+mod tunnel;
 mod values;
 
 use std::path::Path;

@@ -1,6 +1,7 @@
 //! Hints for listeners that speak another protocol or refuse the client.
 
 use klog_client::{ConnectionError, SaslMechanism, SecurityError};
+use klog_net::TunnelFault;
 
 /// The property to change after a failed connection.
 pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
@@ -8,6 +9,15 @@ pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
         return Some(match *protocol {
             "TLS" => "-X security.protocol=SSL connects with TLS; SASL_SSL also logs in",
             _ => "use the listener of a broker with -b HOST:PORT",
+        });
+    }
+    if let ConnectionError::Connect { cause, .. } = error
+        && let Some(fault) = TunnelFault::of(cause)
+    {
+        return Some(match fault {
+            TunnelFault::Proxy => "start the proxy or `ssh -D`, or correct klog.proxy",
+            TunnelFault::Target => "check that the broker runs, and that the proxy can reach it",
+            TunnelFault::MappedAddress => "open the tunnel, or correct klog.address.map",
         });
     }
     if let ConnectionError::Unsupported { api: "InitProducerId", .. } = error {

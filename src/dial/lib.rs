@@ -3,6 +3,7 @@
 
 mod proxy;
 
+use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use tokio::net::TcpStream;
 
 use proxy::Proxy;
 
-/// The way to brokers, registries and issuers of tokens. The default connects directly.
+/// The way to brokers, registries, buckets and issuers of tokens. The default connects directly.
 #[derive(Clone, Debug, Default)]
 pub struct Dialer {
     proxy: Option<Arc<Proxy>>,
@@ -30,6 +31,36 @@ pub enum DialError {
     /// The proxy refuses this client, and would do so again.
     Refused(String),
 }
+
+/// The part of a tunnel that does not accept a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TunnelFault {
+    Proxy,
+    /// The proxy answers, but cannot reach the target.
+    Target,
+    MappedAddress,
+}
+
+impl TunnelFault {
+    /// `None` for a direct connection, and if the proxy refuses this client.
+    pub fn of(error: &io::Error) -> Option<TunnelFault> {
+        Some(error.get_ref()?.downcast_ref::<TunnelError>()?.fault)
+    }
+}
+
+#[derive(Debug)]
+struct TunnelError {
+    fault: TunnelFault,
+    message: String,
+}
+
+impl fmt::Display for TunnelError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for TunnelError {}
 
 impl From<io::Error> for DialError {
     fn from(cause: io::Error) -> DialError {
@@ -107,21 +138,29 @@ impl Dialer {
     ) -> BoxFuture<'a, Result<TcpStream, DialError>> {
         Box::pin(async move {
             let open = |address| open(address, is_wanted, limit);
-            let (way, opened) = match (self.mapped(address), &self.proxy) {
+            let (way, fault, opened) = match (self.mapped(address), &self.proxy) {
                 (None, None) => return open(address).await,
-                (Some(local), _) => {
-                    (format!("klog.address.map leads to {local}"), open(local).await)
-                }
+                (Some(local), _) => (
+                    format!("klog.address.map leads to {local}"),
+                    TunnelFault::MappedAddress,
+                    open(local).await,
+                ),
                 (None, Some(proxy)) => {
-                    let tunnel = async { proxy.tunnel(open(&proxy.address).await?, address).await };
-                    (format!("proxy {}", proxy.address), tunnel.await)
+                    let way = format!("proxy {}", proxy.address);
+                    match open(&proxy.address).await {
+                        Ok(stream) => {
+                            (way, TunnelFault::Target, proxy.tunnel(stream, address).await)
+                        }
+                        failed => (way, TunnelFault::Proxy, failed),
+                    }
                 }
             };
             opened.map_err(|error| match error {
                 DialError::Refused(reason) => DialError::Refused(format!("{way}: {reason}")),
                 error => {
                     let cause = io::Error::from(error);
-                    io::Error::new(cause.kind(), format!("{way}: {cause}")).into()
+                    let message = format!("{way}: {cause}");
+                    io::Error::new(cause.kind(), TunnelError { fault, message }).into()
                 }
             })
         })

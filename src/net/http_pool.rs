@@ -64,6 +64,7 @@ struct IdleConnection<B> {
 #[derive(Debug)]
 pub struct HttpPool<B> {
     tls: Tls,
+    dialer: Dialer,
     max_body_bytes: u64,
     idle: Mutex<Vec<IdleConnection<B>>>,
 }
@@ -73,8 +74,8 @@ where
     B: Body<Data = Bytes> + Send + 'static,
     B::Error: std::error::Error + Send + Sync,
 {
-    pub fn new(tls: Tls, max_body_bytes: u64) -> HttpPool<B> {
-        HttpPool { tls, max_body_bytes, idle: Mutex::default() }
+    pub fn new(tls: Tls, dialer: Dialer, max_body_bytes: u64) -> HttpPool<B> {
+        HttpPool { tls, dialer, max_body_bytes, idle: Mutex::default() }
     }
 
     /// Sends a request with an absolute URL.
@@ -134,7 +135,7 @@ where
 
     async fn open(&self, url: &HttpUrl) -> Result<Connection<B>, PoolError> {
         let failed = |why: String| PoolError::Connect(format!("{}:{}: {why}", url.host, url.port));
-        let stream = timeout(CONNECT_TIMEOUT, connect(url, &self.tls, &Dialer::default())).await;
+        let stream = timeout(CONNECT_TIMEOUT, connect(url, &self.tls, &self.dialer)).await;
         let stream = stream.map_err(|_| failed("cannot connect within 5 s".to_owned()))?;
         let (read, write) = stream.map_err(|error| failed(error.to_string()))?.into_inner();
         let moved_bytes = Arc::new(AtomicU64::new(0));

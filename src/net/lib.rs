@@ -46,7 +46,7 @@ pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descr
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use http_client::{HttpAnswer, HttpError, HttpRequest};
 pub use http_pool::{HttpPool, PoolError};
-pub use klog_dial::Dialer;
+pub use klog_dial::{Dialer, TunnelFault};
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;

@@ -14,6 +14,7 @@ use super::RemoteError;
 use super::store::{self, Condition, Listing, Pending, Store, Version};
 use klog_base::Order as _;
 use klog_config::{BucketUrl, RemoteConfig};
+use klog_net::Dialer;
 
 const FORMAT: u32 = 1;
 /// klog's folders are not nested deeper.
@@ -29,6 +30,7 @@ struct Trailer {
 #[derive(Debug)]
 struct Stores {
     config: RemoteConfig,
+    dialer: Dialer,
     open: Mutex<HashMap<BucketUrl, Arc<dyn Store>>>,
 }
 
@@ -46,17 +48,35 @@ impl RemoteFolder {
     /// # Errors
     /// `Settings`.
     pub fn open(url: &BucketUrl, config: &RemoteConfig) -> Result<RemoteFolder, RemoteError> {
-        Ok(RemoteFolder::with_config(url, store::open(url, config)?, config.clone()))
+        RemoteFolder::open_through(url, config, Dialer::default())
+    }
+
+    /// [`Self::open`] with a proxy or mapped addresses.
+    ///
+    /// # Errors
+    /// `Settings`.
+    pub fn open_through(
+        url: &BucketUrl,
+        config: &RemoteConfig,
+        dialer: Dialer,
+    ) -> Result<RemoteFolder, RemoteError> {
+        let store = store::open(url, config, &dialer)?;
+        Ok(RemoteFolder::with_config(url, store, config.clone(), dialer))
     }
 
     /// A folder in a given store.
     pub fn in_store(url: &BucketUrl, store: Arc<dyn Store>) -> RemoteFolder {
-        RemoteFolder::with_config(url, store, RemoteConfig::default())
+        RemoteFolder::with_config(url, store, RemoteConfig::default(), Dialer::default())
     }
 
-    fn with_config(url: &BucketUrl, store: Arc<dyn Store>, config: RemoteConfig) -> RemoteFolder {
+    fn with_config(
+        url: &BucketUrl,
+        store: Arc<dyn Store>,
+        config: RemoteConfig,
+        dialer: Dialer,
+    ) -> RemoteFolder {
         let open = Mutex::new(HashMap::from([(url.root(), store.clone())]));
-        RemoteFolder { url: url.clone(), store, stores: Arc::new(Stores { config, open }) }
+        RemoteFolder { url: url.clone(), store, stores: Arc::new(Stores { config, dialer, open }) }
     }
 
     pub fn url(&self) -> &BucketUrl {
@@ -78,7 +98,7 @@ impl RemoteFolder {
         let store = match open.iter().find(|(root, _)| root.contains(&url)) {
             Some((_, store)) => store.clone(),
             None => {
-                let store = store::open(&url, &self.stores.config)?;
+                let store = store::open(&url, &self.stores.config, &self.stores.dialer)?;
                 open.entry(url.root()).or_insert(store).clone()
             }
         };

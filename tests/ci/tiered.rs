@@ -7,6 +7,7 @@ use std::time::Duration;
 use harness::broker::Broker;
 use harness::clients::librdkafka;
 use harness::cluster::proxy::Proxy;
+use harness::managed::{bastion, unresolvable};
 use harness::peers::{fetched, kafka_tool};
 use harness::raw::Raw;
 use harness::seaweed::{self, Seaweed};
@@ -213,7 +214,12 @@ fn topic_in_s3_survives_faults_and_is_restored() {
     tool.clone().with(wrong).run(&format!("dump-segment {url}")).has(1, &["SignatureDoesNotMatch"]);
 
     let new = klog(&store.address);
-    let user = tool.with(&format!("-b {}", new.address()));
+    let hidden = store.address.replace("127.0.0.1", &unresolvable("bucket"));
+    let tunnel = format!("klog.proxy=socks5h://{}@{}", bastion::LOGIN, bastion::start());
+    let remote = User { options: Vec::new() }.with(&seaweed::options(&hidden));
+    remote.run(&format!("dump-segment --verify {url} --set {tunnel}")).has(0, &["2 segments"]);
+    let user =
+        remote.with(&format!("-b {0} -X klog.address.map={0}={0} -X {tunnel}", new.address()));
     user.run(&format!("topics restore --all --from {url}"))
         .has(0, &[&format!("from offset {end} on")]);
     // This producer has the id of the old one.

@@ -14,6 +14,7 @@ use futures_util::future::BoxFuture;
 
 use super::RemoteError;
 use klog_config::{BucketUrl, RemoteConfig};
+use klog_net::Dialer;
 
 /// No object of klog is larger.
 const MAX_OBJECT_BYTES: u64 = 1 << 30;
@@ -66,14 +67,18 @@ pub trait Store: Send + Sync + Debug {
 }
 
 /// The store that holds `url`. Sends no request.
-pub(super) fn open(url: &BucketUrl, config: &RemoteConfig) -> Result<Arc<dyn Store>, RemoteError> {
+pub(super) fn open(
+    url: &BucketUrl,
+    config: &RemoteConfig,
+    dialer: &Dialer,
+) -> Result<Arc<dyn Store>, RemoteError> {
     match url.bucket() {
         None => Ok(Arc::new(directory::Directory::new(url))),
         #[cfg(feature = "s3")]
-        Some(bucket) => Ok(Arc::new(s3::S3::open(url, bucket, config)?)),
+        Some(bucket) => Ok(Arc::new(s3::S3::open(url, bucket, config, dialer)?)),
         #[cfg(not(feature = "s3"))]
         Some(_) => {
-            let _ = config;
+            let _ = (config, dialer);
             let detail = "this klog was built without S3".to_owned();
             Err(RemoteError::Settings { url: url.to_string(), detail })
         }

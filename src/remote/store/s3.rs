@@ -22,7 +22,7 @@ use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Versio
 use crate::RemoteError;
 use klog_base::shortened;
 use klog_config::{BucketUrl, RemoteConfig};
-use klog_net::{HttpPool, PoolError, Tls, TlsSettings};
+use klog_net::{Dialer, HttpPool, PoolError, Tls, TlsSettings};
 
 /// The variables by which AWS gives a pod or a container its role.
 const ROLE_VARIABLES: [(&str, Key); 6] = [
@@ -43,7 +43,12 @@ pub struct S3 {
 }
 
 impl S3 {
-    pub fn open(url: &BucketUrl, bucket: &str, config: &RemoteConfig) -> Result<S3, RemoteError> {
+    pub fn open(
+        url: &BucketUrl,
+        bucket: &str,
+        config: &RemoteConfig,
+        dialer: &Dialer,
+    ) -> Result<S3, RemoteError> {
         let refuse = |detail: String| RemoteError::Settings { url: url.to_string(), detail };
         // The callers retry too, and know better for how long.
         let retry = RetryConfig {
@@ -51,14 +56,16 @@ impl S3 {
             retry_timeout: Duration::from_secs(20),
             ..RetryConfig::default()
         };
-        let pool = HttpPool::new(Tls::new(TlsSettings::default()), MAX_OBJECT_BYTES);
+        let tls = Tls::new(TlsSettings::default());
+        let pool = |dialer| Arc::new(HttpPool::new(tls.clone(), dialer, MAX_OBJECT_BYTES));
+        let connector = Connector { bucket: pool(dialer.clone()), roles: pool(Dialer::default()) };
         let mut builder = AmazonS3Builder::new()
             .with_bucket_name(bucket)
             .with_retry(retry)
             .with_allow_http(true)
             // A bucket with Object Lock refuses a write without a checksum.
             .with_checksum_algorithm(Checksum::SHA256)
-            .with_http_connector(Connector(Arc::new(pool)));
+            .with_http_connector(connector);
         let region = config.region.clone().or_else(|| variable("AWS_REGION"));
         if let Some(region) = region.or_else(|| variable("AWS_DEFAULT_REGION")) {
             builder = builder.with_region(header_text("the region", region).map_err(refuse)?);
@@ -242,7 +249,12 @@ impl Store for S3 {
 }
 
 #[derive(Clone, Debug)]
-struct Connector(Arc<HttpPool<HttpRequestBody>>);
+struct Connector {
+    bucket: Arc<HttpPool<HttpRequestBody>>,
+    /// For the unsigned requests that fetch credentials. Through a proxy, a metadata service would
+    /// hand out the role of the proxy's machine.
+    roles: Arc<HttpPool<HttpRequestBody>>,
+}
 
 impl HttpConnector for Connector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
@@ -253,7 +265,10 @@ impl HttpConnector for Connector {
 #[async_trait::async_trait]
 impl HttpService for Connector {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let response = self.0.send(request).await.map_err(|error| {
+        let authorization = request.headers().get("authorization");
+        let is_signed = authorization.is_some_and(|it| it.as_bytes().starts_with(b"AWS4-"));
+        let pool = if is_signed { &self.bucket } else { &self.roles };
+        let response = pool.send(request).await.map_err(|error| {
             let kind = match error {
                 PoolError::Connect(_) => HttpErrorKind::Connect,
                 // A repeated conditional write fails, and the caller then reads the object again.

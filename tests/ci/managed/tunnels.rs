@@ -4,8 +4,9 @@ use harness::managed::bastion::{self, LOGIN};
 use harness::managed::cloud::Cloud;
 use harness::managed::gateway::Gateway;
 use harness::managed::unresolvable;
+use harness::nodes::Nodes;
 use harness::ports::free_address;
-use harness::server::Server;
+use harness::server::{Server, refusing};
 use harness::toolkit::{User, field};
 
 fn hidden(address: &str) -> String {
@@ -69,4 +70,31 @@ fn faults_of_a_proxy_are_named_without_its_password() {
             assert!(!format!("{said:?}").contains("planted"), "{said:?}");
         }
     }
+}
+
+#[test]
+fn closed_tunnel_is_not_blamed_on_the_broker() {
+    let (closed, _socket) = refusing();
+    let name = hidden(&closed);
+    for (way, hint) in [
+        (format!("klog.proxy=socks5h://{closed}"), "hint: start the proxy"),
+        (format!("klog.address.map={name}={closed}"), "hint: open the tunnel"),
+    ] {
+        User::at(&name).run(&format!("topics list --timeout 1s -X {way}")).has(1, &[hint]);
+    }
+}
+
+#[test]
+fn recovery_looks_for_controllers_through_the_tunnel() {
+    let mut nodes = Nodes::three_voters();
+    (1..=3).for_each(|node| nodes.kill(node));
+    let recover = |way: &str| {
+        let words = format!("cluster recover --dry-run --data-dir {}", nodes.dir(1).display());
+        User { options: Vec::new() }.with(way).run(&words)
+    };
+    let ((closed, _socket), open) = (refusing(), bastion::start());
+    recover("").has(0, &["would make node 1 the only voter"]);
+    recover(&format!("-X klog.proxy=socks5h://{closed}")).has(1, &["cannot determine"]);
+    recover(&format!("-X klog.address.map={}={open}", nodes.controller_at(2)))
+        .has(1, &["controller 2 still answers"]);
 }

@@ -6,13 +6,15 @@ use std::time::Duration;
 use anyhow::anyhow;
 use klog_base::quoted;
 use klog_log::LogDirError;
+use klog_net::{Dialer, TunnelFault};
 use klog_os::Os;
 use klog_quorum::{Survivor, SurvivorError};
-use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use crate::admin_args::Destroy;
-use crate::exit::advise;
+use crate::exit::{advise, usage};
 use crate::output::{message, note};
+use crate::{tunnel, values};
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -44,11 +46,18 @@ pub struct Args {
     /// The controller then votes without waiting for all others. Never use this for a backup.
     #[arg(long, conflicts_with = "as_copy")]
     moved: bool,
+    /// Also look for running controllers through klog.proxy or klog.address.map
+    #[arg(short = 'X', long = "property", value_name = "KEY=VALUE", value_parser = values::key_value, conflicts_with_all = ["as_copy", "moved"])]
+    properties: Vec<(String, String)>,
     #[command(flatten)]
     destroy: Destroy,
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
+    if !args.properties.iter().all(|(name, _)| tunnel::is_property(name)) {
+        return Err(usage("-X takes only klog.proxy and klog.address.map in this command"));
+    }
+    let dialer = tunnel::dialer(&args.properties)?;
     let survivor = match Survivor::open(&Os::real(), &args.data_dir) {
         Err(SurvivorError::Empty(_)) if args.as_copy => return mark_broker(&args),
         opened => opened.map_err(explain)?,
@@ -58,7 +67,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     match args {
         Args { as_copy: true, .. } => become_copy(survivor, &args).await,
         Args { moved: true, .. } => confirm_move(&survivor, &args),
-        _ => take_over(survivor, &args).await,
+        _ => take_over(survivor, &args, &dialer).await,
     }
 }
 
@@ -113,7 +122,22 @@ fn confirm_move(survivor: &Survivor, args: &Args) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn take_over(survivor: Survivor, args: &Args) -> anyhow::Result<()> {
+/// Whether a controller accepts a connection, directly or through the tunnel. A proxy that is down
+/// or refuses this client proves nothing about the controller.
+async fn answers(dialer: &Dialer, address: &str) -> anyhow::Result<bool> {
+    if !dialer.is_direct(address) {
+        match timeout(TIMEOUT, dialer.connect(address)).await {
+            Ok(Ok(_)) => return Ok(true),
+            Ok(Err(cause)) if TunnelFault::of(&cause).is_none_or(|it| it == TunnelFault::Proxy) => {
+                anyhow::bail!("cannot determine whether a controller runs at {address}: {cause}");
+            }
+            Ok(Err(_)) | Err(_) => {}
+        }
+    }
+    Ok(matches!(timeout(TIMEOUT, Dialer::default().connect(address)).await, Ok(Ok(_))))
+}
+
+async fn take_over(survivor: Survivor, args: &Args, dialer: &Dialer) -> anyhow::Result<()> {
     let node = survivor.node();
     if survivor.others.is_empty() {
         // The files of a rolled back block device do not show that they are copies.
@@ -129,7 +153,7 @@ async fn take_over(survivor: Survivor, args: &Args) -> anyhow::Result<()> {
     }
     for (other, addresses) in &survivor.others {
         for address in addresses {
-            if let Ok(Ok(_)) = tokio::time::timeout(TIMEOUT, TcpStream::connect(address)).await {
+            if answers(dialer, address).await? {
                 let error = anyhow!("controller {other} still answers at {address}");
                 return Err(advise(
                     error,

@@ -8,7 +8,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use klog_base::TopicName;
 use klog_client::{
     Admin, ClusterDescription, CommittedOffset, ConfigResource, GroupOffsets, Isolation, NewTopic,
-    OffsetSpec,
+    OffsetSpec, Role,
 };
 use klog_config::{BucketUrl, REMOTE_STORAGE_ENABLE, RESTORE_FROM};
 use klog_remote::catalog::{
@@ -18,9 +18,9 @@ use klog_remote::{Limits, Manifest, RemoteFolder};
 use klog_survey::settings;
 use serde::Serialize;
 
-use crate::admin_args::{Change, Common, admin};
+use crate::admin_args::{Change, Common};
 use crate::bucket::BucketArgs;
-use crate::connect::explain;
+use crate::connect::{Properties, connect, explain};
 use crate::exit::advise;
 use crate::output::{Outcome, count, local_time, note};
 use crate::{cluster, values};
@@ -89,9 +89,13 @@ struct RestoredPartition {
     limits: Option<Limits>,
 }
 
-pub async fn run(args: Args) -> anyhow::Result<()> {
+pub async fn run(mut args: Args) -> anyhow::Result<()> {
+    let client = &args.common.client;
+    let properties = Properties::gather(client, Role::Admin)?;
+    let (config, ()) = properties.configs(Role::Admin, client.timeout(), |_| Ok(()))?;
+    args.bucket.inherit_tunnel(properties.entries);
     let catalog = args.bucket.catalog(&args.from).await?;
-    let admin = admin(&args.common).await?;
+    let admin = Admin::new(&connect(config, client.patience()).await?);
     let target = admin.describe_cluster().await.map_err(explain)?;
     let live = admin.list_topics().await.map_err(explain)?;
     let names: HashMap<_, _> =
