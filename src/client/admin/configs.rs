@@ -1,9 +1,9 @@
 //! Describes and changes the configs of topics and brokers.
 
-use super::super::error::ClientError;
+use super::super::error::{ClientError, Withheld};
 use super::super::handle::Purpose;
 use super::Admin;
-use klog_base::Order as _;
+use klog_base::{ErrorCode, Order as _};
 use klog_wire::Request;
 use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,
@@ -28,7 +28,7 @@ pub enum ConfigResource {
 }
 
 impl ConfigResource {
-    fn wire(&self) -> (i8, String) {
+    pub(super) fn wire(&self) -> (i8, String) {
         match self {
             ConfigResource::Topic(name) => (2, name.clone()),
             ConfigResource::Broker(id) => (BROKER, id.map(|id| id.to_string()).unwrap_or_default()),
@@ -165,6 +165,9 @@ impl Admin {
     /// Changes configs. The changes of one resource apply together or not at all. With
     /// `validate_only` the broker only checks them.
     ///
+    /// On a cluster without IncrementalAlterConfigs, the client reads a topic's configs and writes
+    /// all of them back, which undoes a simultaneous change by another client.
+    ///
     /// # Errors
     /// If no broker answers; per resource the broker's error.
     pub async fn alter_configs(
@@ -185,8 +188,20 @@ impl Admin {
                 validate_only,
                 ..IncrementalAlterConfigsRequest::default()
             };
-            let response = self.ask_for(resource, &request).await?;
-            for result in &response.responses {
+            let response = self.ask_for(resource, &request).await;
+            let is_absent = match &response {
+                Ok(response) => response.responses.iter().any(|result| {
+                    ErrorCode::from_wire(result.error_code) == ErrorCode::UnsupportedVersion
+                }),
+                Err(cause) => cause.withheld() == Some(Withheld::Absent),
+            };
+            // Only for topics: a broker's description does not tell its own keys from their synonyms.
+            if is_absent && matches!(resource, ConfigResource::Topic(_)) {
+                let replaced = Box::pin(self.replace_configs(resource, changes, validate_only));
+                out.push((resource.clone(), replaced.await?));
+                continue;
+            }
+            for result in &response?.responses {
                 let message = result.error_message.as_deref();
                 let checked = ClientError::check(result.error_code, message, || name.clone());
                 out.push((resource.clone(), checked));

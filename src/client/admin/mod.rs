@@ -17,6 +17,7 @@ mod partitions;
 mod quorum;
 mod quotas;
 mod reassignments;
+mod replace_configs;
 mod samples;
 #[cfg(test)]
 mod tests;

@@ -19,6 +19,8 @@ cluster telemetry | | ListConfigResources
 cluster rebalance --dry-run | | ListPartitionReassignments
 top --once --interval 100ms | orders |
 top nodes --once --interval 100ms | online |
+top groups --once --interval 100ms | billing | ListGroups
+cluster scrub | |
 doctor | |
 export | orders |
 topics list | orders |
@@ -28,6 +30,7 @@ topics configs orders | | DescribeConfigs
 groups list --lag | billing | ListGroups
 groups list --state empty | billing | ListGroups
 groups describe billing | orders | DescribeGroups
+groups describe billing --members | | DescribeGroups
 groups export billing | orders | DescribeGroups
 groups configs billing | | DescribeConfigs
 transactions list | writer | ListTransactions
@@ -36,12 +39,17 @@ transactions hanging | | DescribeProducers
 users list | | DescribeUserScramCredentials
 quotas list | | DescribeClientQuotas
 acls list | | DescribeAcls
+acls explain User:ann read topic:orders | | DescribeAcls
 tokens list | | DescribeDelegationToken
 consume orders -e | record |
 ";
 
 /// Fetch, ListOffsets, Metadata, OffsetFetch, FindCoordinator and ApiVersions.
 const IN_EVERY_CLUSTER: [i16; 6] = [1, 2, 3, 9, 10, 18];
+const OFFSET_COMMIT: i16 = 8;
+const DESCRIBE_CONFIGS: i16 = 32;
+const INCREMENTAL_ALTER_CONFIGS: i16 = 44;
+const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 const FALSE_FAULTS: [&str; 7] = [
     "unreachable",
     "is offline",
@@ -81,7 +89,7 @@ fn commands_show_what_can_be_known_and_no_false_fault() {
         // This broker has neither ACLs nor tokens, and the machine's disk may be nearly full.
         let usual = user.run(command).code;
         assert!(
-            usual == 0 || ["acls list", "tokens list", "doctor"].contains(&command),
+            usual == 0 || ["acls", "tokens", "doctor"].iter().any(|it| command.starts_with(it)),
             "{command}"
         );
         let mut asked = BTreeSet::from_iter(gateway.state().asked.clone());
@@ -127,6 +135,50 @@ fn commands_show_what_can_be_known_and_no_false_fault() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Both ways to lack an API.
+fn without(key: i16) -> [Habits; 2] {
+    [
+        Habits { versions: BTreeMap::from([(key, -1)]), ..Habits::default() },
+        Habits { refused: Some((key, ErrorCode::UnsupportedVersion)), ..Habits::default() },
+    ]
+}
+
+#[test]
+fn member_retries_stale_commits_and_names_an_absent_protocol() {
+    let gateway = Gateway::start();
+    let user = User::at(&gateway.address);
+    user.feed("produce t", "a\n").ok();
+    let consume = "consume t -g g -e -X group.protocol=consumer";
+    gateway.state().next_errors.insert(OFFSET_COMMIT, ErrorCode::StaleMemberEpoch);
+    assert_eq!(user.run(consume).ok(), "a\n");
+    assert_eq!(gateway.state().asked.iter().filter(|key| **key == OFFSET_COMMIT).count(), 2);
+    for habits in without(CONSUMER_GROUP_HEARTBEAT) {
+        gateway.state().habits = habits;
+        user.run(consume)
+            .has(1, &["does not offer the consumer protocol", "group.protocol=classic"]);
+    }
+}
+
+#[test]
+fn topic_keeps_its_other_configs_without_incremental_changes() {
+    let gateway = Gateway::start();
+    let user = User::at(&gateway.address);
+    user.run("topics create t -c retention.ms=123456789").ok();
+    let configs = || user.run("topics configs t --format json");
+    for (habits, bytes) in without(INCREMENTAL_ALTER_CONFIGS).into_iter().zip(["7001", "7002"]) {
+        gateway.state().habits = habits;
+        user.run(&format!("topics alter t -c max.message.bytes={bytes}")).ok();
+        user.run("topics alter t -c max.message.bytes=1 --dry-run").ok();
+        configs().has(0, &["123456789", bytes]);
+    }
+    let [absent, _] = without(INCREMENTAL_ALTER_CONFIGS);
+    let refused = Some((DESCRIBE_CONFIGS, ErrorCode::TopicAuthorizationFailed));
+    gateway.state().habits = Habits { refused, ..absent };
+    user.run("topics alter t -c max.message.bytes=1").has(1, &["AUTHORIZATION"]);
+    gateway.state().habits = Habits::default();
+    configs().has(0, &["123456789", "7002"]);
 }
 
 #[test]

@@ -157,6 +157,10 @@ impl Lab {
         said
     }
 
+    fn expired(&self, owner: &str) -> usize {
+        self.expiries(owner).into_iter().filter(|it| *it < Instant::now()).count()
+    }
+
     /// The ends of the credentials with which `owner` has logged in.
     fn expiries(&self, owner: &str) -> Vec<Instant> {
         let is_own = |it: &str| it.rsplit_once('/').map_or(it, |(name, _)| name) == owner;
@@ -191,17 +195,18 @@ fn consumers_outlive_three_expiries_of_each_login() {
     let (user, mut written) = (User::at(&lab.gateway.address), Vec::new());
     user.run("topics create t -p 1").ok();
     let consumers = Vec::from_iter(logins(RENEWING).enumerate().map(|(at, (_, lines))| {
-        let start =
-            if at % 2 == 0 { "-o beginning".into() } else { format!("-g g{at} --reset earliest") };
+        let start = match at % 3 {
+            0 => "-o beginning".into(),
+            1 => format!("-g g{at}"),
+            _ => format!("-g g{at} -X group.protocol=consumer"),
+        };
         Running::start(
             &mut lab.command(&format!("consume t -vv {start}"), &format!("p{at}"), lines),
             b"",
         )
     }));
     until("each login has had three expiries", || {
-        let expired =
-            |owner| lab.expiries(owner).into_iter().filter(|it| *it < Instant::now()).count();
-        let is_done = logins(RENEWING).all(|(owner, _)| expired(owner) >= 3);
+        let is_done = logins(RENEWING).all(|(owner, _)| lab.expired(owner) >= 3);
         user.feed("produce t", format!("{}\n", written.len())).ok();
         written.push(written.len().to_string());
         consumers.iter().for_each(|it| it.wait_for_lines(written.len(), PATIENCE));
@@ -212,6 +217,36 @@ fn consumers_outlive_three_expiries_of_each_login() {
         let log = consumer.stop(PATIENCE).stderr;
         assert!(!log.contains("planted"), "{log}");
     }
+}
+
+#[test]
+fn mirror_outlives_three_expiries_on_both_sides() {
+    let lab = Lab::start();
+    let (user, mut written) = (User::at(&lab.gateway.address), String::new());
+    user.run("topics create t -p 1").ok();
+    let owners = ["process", "local"];
+    let [_, prepared] = owners.map(|owner| {
+        let (_, lines) = logins(RENEWING).find(|(it, _)| *it == owner).unwrap();
+        lab.command("", owner, &format!("{lines}|bootstrap.servers={}", lab.gateway.address))
+    });
+    // A mirror takes no -b.
+    let words = "mirror t --rename t=copy --from process --to local --follow -vv";
+    let mut command = User { options: Vec::new() }.command(words);
+    command.env_clear().envs(prepared.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let mirror = Running::start(&mut command, b"");
+    until("both logins have had three expiries", || {
+        let is_done = owners.iter().all(|owner| lab.expired(owner) >= 3);
+        let line = format!("{}\n", written.len());
+        user.feed("produce t", &line).ok();
+        written += &line;
+        let copied = until("the record is copied", || {
+            Some(user.run("consume copy -e").stdout).filter(|it| it.ends_with(&line))
+        });
+        assert_eq!(copied, written);
+        is_done.then_some(())
+    });
+    let log = mirror.stop(PATIENCE).stderr;
+    assert!(!log.contains("planted"), "{log}");
 }
 
 #[test]

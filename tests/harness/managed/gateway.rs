@@ -43,6 +43,8 @@ pub struct GatewayState {
     pub habits: Habits,
     /// The keys of the requests so far.
     pub asked: Vec<i16>,
+    /// API keys, each with the error in its next response.
+    pub next_errors: BTreeMap<i16, ErrorCode>,
     /// The answers to the next logins.
     pub login_errors: Vec<&'static str>,
     /// The end of each credential. Its time runs from its first use, so that a slow machine never
@@ -108,6 +110,7 @@ fn serve(client: &TcpStream, state: &Mutex<GatewayState>) -> io::Result<()> {
         state().asked.push(key);
         decode_client_id(api.api.flexible(version), &mut input).unwrap();
         let body = input.rest().clone();
+        let once = state().next_errors.remove_entry(&key);
         let forward = || send(broker, &frame).and_then(|()| receive(broker));
         let response = match api.api.name {
             "ApiVersions" if habits.resets_above.is_some_and(|it| version > it) => return Ok(()),
@@ -151,7 +154,7 @@ fn serve(client: &TcpStream, state: &Mutex<GatewayState>) -> io::Result<()> {
                 }
                 encode::<ProduceRequest>(header, &Default::default())
             }
-            _ => match habits.refused {
+            _ => match once.or(habits.refused) {
                 Some((refused, code)) if refused == key => {
                     api.with_error(version, forward()?, code)
                 }

@@ -44,7 +44,7 @@ pub struct Sample {
     /// Sorted by id.
     pub groups: Vec<Group>,
     /// The brokers that did not list their groups.
-    unlisted: Vec<i32>,
+    pub unlisted: Vec<i32>,
     last_records: LastRecords,
     at: Instant,
 }

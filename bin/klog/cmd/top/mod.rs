@@ -15,7 +15,7 @@ mod view;
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
-use klog_client::{Client, ClientConfig, Role};
+use klog_client::{Admin, Client, ClientConfig, Role};
 
 use self::figures::{Figures, Sampler};
 use self::sheet::Listed;
@@ -133,6 +133,13 @@ async fn once(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
     let format = args.common.format;
     match args.list {
         List::Topics => print(&figures.topics, format, "no topics: `klog topics create` adds one"),
+        List::Groups if figures.groups.is_empty() && !figures.sample.unlisted.is_empty() => {
+            // A sample keeps no causes.
+            match Admin::new(&sampler.client).list_groups(&[], &[]).await {
+                Err(cause) if cause.withheld().is_some() => Err(connect::explain(cause)),
+                _ => print(&figures.groups, format, "no groups on the nodes that answer"),
+            }
+        }
         List::Groups => print(&figures.groups, format, "no groups: `klog consume -g` starts one"),
         List::Nodes => print(&figures.nodes, format, "no nodes"),
     }?;
