@@ -41,6 +41,12 @@ pub fn main() -> ExitCode {
     if std::env::args_os().any(|arg| arg == "serve" || Path::new(&arg).ends_with("klog-serve")) {
         klog_os::platform::disable_huge_pages();
     }
+    if std::env::var_os("KRB5_CONFIG").is_none()
+        && let Some(path) = klog_kerberos::java_option("java.security.krb5.conf")
+    {
+        // SAFETY: the process has no second thread yet.
+        unsafe { std::env::set_var("KRB5_CONFIG", path) };
+    }
     exit::install_panic_message();
     match std::panic::catch_unwind(|| cli::run(std::env::args_os())) {
         Ok(code) => code,

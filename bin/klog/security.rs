@@ -64,6 +64,9 @@ pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
         SecurityError::CloudLoginRefused { .. } | SecurityError::LoginDeferred(_) => {
             "check the port, this machine's clock, and that the identity may connect to this cluster"
         }
+        SecurityError::Kerberos { .. } => {
+            "docs/kerberos.md lists the causes; KRB5_TRACE=/dev/stderr shows each step"
+        }
         SecurityError::Proxy(_) => {
             "check klog.proxy: socks5h://USER:PASSWORD@HOST:PORT, or http://…"
         }

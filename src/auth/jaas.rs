@@ -1,6 +1,8 @@
-//! Reads JAAS lines: `CLASS required key="value" key='value' key=word;`
+//! Reads JAAS lines: `CLASS required key="value" key='value' key=word;`, and files of them.
 //!
 //! Java creates an object of the class. klog knows a fixed list of names and runs nothing.
+
+use std::collections::BTreeMap;
 
 use klog_base::Secret;
 
@@ -64,45 +66,62 @@ pub fn parse_jaas(text: &str) -> Result<JaasLogin, JaasError> {
     scanner.skip_space()?;
     let start = scanner.at;
     let class = scanner.word();
-    let Some((_, module)) = MODULES.iter().find(|(name, _)| *name == class) else {
-        return Err(scanner.fault(start, nearest_class(class)));
-    };
+    let module = module_of(class).ok_or_else(|| scanner.fault(start, nearest_class(class)))?;
+    let options = options(&mut scanner)?;
+    if scanner.peek().is_some() {
+        return Err(scanner.fault(scanner.at, "one login module and nothing after `;`"));
+    }
+    Ok(JaasLogin { module, options })
+}
+
+/// Parses the sections `NAME { LINE… };` of a JAAS file. Leaves out the lines of unknown classes,
+/// such as ZooKeeper's.
+///
+/// # Errors
+/// The first fault; its column counts from the start of the file.
+pub fn parse_jaas_file(text: &str) -> Result<BTreeMap<String, Vec<JaasLogin>>, JaasError> {
+    let (mut scanner, mut sections) = (Scanner { text, at: 0 }, BTreeMap::new());
     scanner.skip_space()?;
-    let start = scanner.at;
+    while scanner.peek().is_some() {
+        let (name, mut logins) = (scanner.name()?, Vec::new());
+        if !scanner.skip('{')? {
+            return Err(scanner.fault(scanner.at, "a section such as `KafkaClient {`"));
+        }
+        while !scanner.skip('}')? {
+            let class = scanner.word();
+            if class.is_empty() {
+                return Err(scanner.fault(scanner.at, "a login module or `};`"));
+            }
+            let options = options(&mut scanner)?;
+            logins.extend(module_of(class).map(|module| JaasLogin { module, options }));
+        }
+        scanner.skip(';')?;
+        sections.insert(name, logins);
+    }
+    Ok(sections)
+}
+
+fn module_of(class: &str) -> Option<LoginModule> {
+    MODULES.iter().find(|(name, _)| *name == class).map(|(_, module)| *module)
+}
+
+/// Reads the rest of a line after its class.
+fn options(scanner: &mut Scanner<'_>) -> Result<Vec<(String, Secret)>, JaasError> {
     const FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "optional"];
-    if !FLAGS.iter().any(|flag| flag.eq_ignore_ascii_case(scanner.word())) {
+    scanner.skip_space()?;
+    let (start, flag) = (scanner.at, scanner.word());
+    if !FLAGS.iter().any(|known| known.eq_ignore_ascii_case(flag)) {
         return Err(scanner.fault(start, "`required`"));
     }
     let mut options = Vec::new();
-    loop {
-        scanner.skip_space()?;
-        let start = scanner.at;
-        match scanner.peek() {
-            None => break,
-            Some(';') => {
-                scanner.next();
-                scanner.skip_space()?;
-                if scanner.peek().is_some() {
-                    return Err(scanner.fault(scanner.at, "one login module and nothing after `;`"));
-                }
-                break;
-            }
-            Some(_) => {}
-        }
-        let name = match scanner.peek() {
-            // A name with an @ needs quotes.
-            Some('"' | '\'') => scanner.value()?,
-            _ => scanner.word().to_owned(),
-        };
-        scanner.skip_space()?;
-        if name.is_empty() || scanner.peek() != Some('=') {
+    while !scanner.skip(';')? && scanner.peek().is_some() {
+        let (start, name) = (scanner.at, scanner.name()?);
+        if name.is_empty() || !scanner.skip('=')? {
             return Err(scanner.fault(start, "`name=\"value\"` or `;`"));
         }
-        scanner.next();
-        scanner.skip_space()?;
         options.push((name, Secret::new(scanner.value()?)));
     }
-    Ok(JaasLogin { module: *module, options })
+    Ok(options)
 }
 
 /// The advice for an unknown class. Does not repeat the word, which may be a password.
@@ -113,6 +132,8 @@ fn nearest_class(word: &str) -> &'static str {
         "`org.apache.kafka.common.security.plain.PlainLoginModule`"
     } else if begins("scram") {
         "`org.apache.kafka.common.security.scram.ScramLoginModule`"
+    } else if begins("krb5") {
+        "`com.sun.security.auth.module.Krb5LoginModule`"
     } else if begins("kafkaclient") {
         "the class of a login module, without `KafkaClient {` and `};`"
     } else {
@@ -159,6 +180,25 @@ impl<'a> Scanner<'a> {
                 return Ok(());
             };
             self.at += length;
+        }
+    }
+
+    /// Skips `sign` if it comes next, and the space around it.
+    fn skip(&mut self, sign: char) -> Result<bool, JaasError> {
+        self.skip_space()?;
+        let is_next = self.peek() == Some(sign);
+        if is_next {
+            self.next();
+            self.skip_space()?;
+        }
+        Ok(is_next)
+    }
+
+    /// The name of a section or option. A name with an @ needs quotes.
+    fn name(&mut self) -> Result<String, JaasError> {
+        match self.peek() {
+            Some('"' | '\'') => self.value(),
+            _ => Ok(self.word().to_owned()),
         }
     }
 
@@ -242,6 +282,19 @@ mod tests {
             ("password=\"old\" username=\"alice\" password=\"ü\";", "ü"),
         ] {
             assert_eq!(login(options), ("alice".to_owned(), password.to_owned()), "{options}");
+        }
+    }
+
+    #[test]
+    fn file_has_sections_with_their_known_modules() {
+        let text = format!(
+            "// nodes\na.KafkaServer {{ x.Y optional;\n{PLAIN} sufficient b=c; }};\nClient{{x.Y required;}}"
+        );
+        let sections = parse_jaas_file(&text).unwrap();
+        assert_eq!(sections["a.KafkaServer"][0].option("b").unwrap().expose(), "c");
+        assert!(sections["Client"].is_empty());
+        for broken in ["A {", "A { x.Y required", "A { x.Y required b=c };", "}", "A"] {
+            assert!(parse_jaas_file(broken).is_err(), "{broken}");
         }
     }
 

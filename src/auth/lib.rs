@@ -36,9 +36,9 @@ pub use client::{SaslClient, SaslCredentials, SaslError};
 pub use delegation_token::{token_credential, token_hmac};
 pub use distinguished_name::distinguished_name;
 pub use issuer_keys::{Algorithm, IssuerKeys, IssuerKeysFault};
-pub use jaas::{JaasError, JaasLogin, LoginModule, parse_jaas};
+pub use jaas::{JaasError, JaasLogin, LoginModule, parse_jaas, parse_jaas_file};
 pub use jwt::{TokenFault, TokenOwner, TokenRules, token_lifetime};
-pub use mechanism::SaslMechanism;
+pub use mechanism::{GSSAPI, SaslMechanism};
 pub use principal::Principal;
 pub use principal_rules::PrincipalRules;
 pub use scram_credential::{

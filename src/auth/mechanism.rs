@@ -1,6 +1,11 @@
 use std::fmt;
 
-/// A SASL mechanism that klog supports.
+use crate::LoginModule;
+
+/// The mechanism of Kerberos, which the system's library runs.
+pub const GSSAPI: &str = "GSSAPI";
+
+/// A SASL mechanism with a password or a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SaslMechanism {
     /// User and password in clear text (RFC 4616); protected only by TLS.
@@ -31,6 +36,16 @@ impl SaslMechanism {
             SaslMechanism::ScramSha256 => "SCRAM-SHA-256",
             SaslMechanism::ScramSha512 => "SCRAM-SHA-512",
             SaslMechanism::OAuthBearer => "OAUTHBEARER",
+        }
+    }
+
+    /// The class of the mechanism's JAAS lines.
+    #[doc(hidden)]
+    pub fn login_module(self) -> LoginModule {
+        match self {
+            SaslMechanism::Plain => LoginModule::Plain,
+            SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => LoginModule::Scram,
+            SaslMechanism::OAuthBearer => LoginModule::OAuthBearer,
         }
     }
 

@@ -119,8 +119,8 @@ async fn serve(shared: Arc<Shared>, mut connection: Connection) -> Option<()> {
     loop {
         let bytes = connection.read_frame(&mut buffer, limits).await.ok()??.bytes;
         let mut admitted = session.admit(&bytes, &accounts, Instant::now(), nonce);
-        if let Err(LoginError::KeysOutdated) = admitted {
-            accounts.refresh_keys().await;
+        if let Err(LoginError::Pending) = admitted {
+            session.prepare(&accounts).await;
             admitted = session.admit(&bytes, &accounts, Instant::now(), nonce);
         }
         let (mut answer, goes_on) = match admitted.ok()? {

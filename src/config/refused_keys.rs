@@ -32,10 +32,6 @@ const PLUG_IN: MissingFeature = MissingFeature {
     reason: "klog runs no Java plug-ins, so this one would check nothing",
     remedy: "remove the line to accept that",
 };
-const GSSAPI: MissingFeature = MissingFeature {
-    reason: "klog has no GSSAPI (Kerberos)",
-    remedy: "remove the line, and use client certificates",
-};
 const TOKENS: MissingFeature = MissingFeature {
     reason: "Apache Kafka 4 does not have this name any more",
     remedy: "write delegation.token.secret.key instead",
@@ -70,7 +66,6 @@ const REFUSED_KEYS: &[(&str, &MissingFeature)] = &[
     ("max.connections.per.ip.overrides", &OVERRIDES),
     ("principal.builder.class", &PLUG_IN),
     ("remote.log.storage.system.enable", &TIERED),
-    ("sasl.kerberos.service.name", &GSSAPI),
     ("sasl.oauthbearer.jwt.validator.class", &PLUG_IN),
     ("security.providers", &JAVA_TLS),
     ("ssl.engine.factory.class", &JAVA_TLS),

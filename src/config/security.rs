@@ -18,7 +18,8 @@ use klog_base::Secret;
 /// Kafka reads this key only with the prefix of a mechanism.
 const JAAS: &str = "sasl.jaas.config";
 /// The keys for connections to other nodes.
-const BETWEEN_NODES: [&str; 4] = [
+const BETWEEN_NODES: [&str; 5] = [
+    "sasl.kerberos.service.name",
     "sasl.mechanism.controller.protocol",
     "sasl.mechanism.inter.broker.protocol",
     "security.inter.broker.protocol",
@@ -210,13 +211,15 @@ impl BrokerConfig {
         let is_meant = |listener: &&Listener| {
             named.is_none_or(|named| listener.name.eq_ignore_ascii_case(named))
         };
-        let accepts_tokens = |listener: &&Listener| {
+        let has_mechanism = |listener: &&Listener| {
             let mechanisms = self.security.text(&listener.name, "sasl.enabled.mechanisms");
-            !key.name.starts_with("sasl.oauthbearer.") || mechanisms.contains("OAUTHBEARER")
+            [("sasl.oauthbearer.", "OAUTHBEARER"), ("sasl.kerberos.", "GSSAPI")]
+                .iter()
+                .all(|(family, name)| !key.name.starts_with(family) || mechanisms.contains(name))
         };
         let own = self.listeners.iter().chain(&self.controller_sockets);
         let mut protocols =
-            own.filter(is_meant).filter(accepts_tokens).filter_map(|it| self.protocol_of(it));
+            own.filter(is_meant).filter(has_mechanism).filter_map(|it| self.protocol_of(it));
         let is_alone = self.topology() == Topology::Standalone;
         match key.name {
             name if BETWEEN_NODES.contains(&name) => !is_alone,

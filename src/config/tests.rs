@@ -249,7 +249,6 @@ fn controller_beside_others_is_refused() {
 fn keys_for_missing_protections_are_refused() {
     for (key, harmless, asked, reason) in [
         ("remote.log.storage.system.enable", "false", "true", "klog cannot read"),
-        ("sasl.kerberos.service.name", "", "kafka", "klog has no"),
         ("listener.name.external.max.connections", "", "5", "klog has no"),
     ] {
         let loaded = properties(&format!("{key}={harmless}")).expect(key);

@@ -18,6 +18,7 @@ mod file_descriptors;
 mod frame;
 mod http_client;
 mod http_pool;
+mod kerberos_login;
 mod link;
 mod listener;
 mod local_host;
@@ -46,6 +47,7 @@ pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descr
 pub use frame::{Frame, FrameError, FrameLimits};
 pub use http_client::{HttpAnswer, HttpError, HttpRequest};
 pub use http_pool::{HttpPool, PoolError};
+pub use kerberos_login::{KerberosExchange, KerberosLogin, KerberosStep};
 pub use klog_dial::{Dialer, TunnelFault};
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};

@@ -60,6 +60,9 @@ pub enum SecurityError {
     /// The refusal of a login with [`Security::cloud`](crate::Security::cloud).
     #[error("the broker refused the login with {mechanism}: {message}")]
     CloudLoginRefused { mechanism: &'static str, message: String },
+    /// The client has no ticket for the broker, or the broker refuses it.
+    #[error("the Kerberos login failed: {detail}")]
+    Kerberos { detail: String, may_recover: bool },
     /// The broker limits the rate of logins, or wants newer credentials.
     #[error("the broker refused the login for now: {0}")]
     LoginDeferred(String),
@@ -92,6 +95,7 @@ impl SecurityError {
                 | E::MayNeedSasl
                 | E::LoginDeferred(_)
                 | E::Credentials { may_recover: true, .. }
+                | E::Kerberos { may_recover: true, .. }
                 | E::Token { may_recover: true, .. }
         )
     }

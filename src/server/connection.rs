@@ -186,9 +186,9 @@ async fn receive(
         let start = RequestStats::start_request(&bytes);
         slice.yield_if_over(start.at).await;
         let mut admitted = session.admit(&bytes, &accounts, start.at, || nonce(server));
-        if let Err(LoginError::KeysOutdated) = admitted {
+        if let Err(LoginError::Pending) = admitted {
             tokio::select! {
-                () = accounts.refresh_keys() => {}
+                () = session.prepare(&accounts) => {}
                 () = stopping.cancelled() => return,
             }
             admitted = session.admit(&bytes, &accounts, start.at, || nonce(server));

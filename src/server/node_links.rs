@@ -1,14 +1,17 @@
 //! How this node connects to the others of its cluster: with TLS and a login, as their listeners want it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::authentication::{mechanism, node_tokens};
+use super::authentication::{
+    Problem, jaas_key, kerberos_identity, listener_login, mechanism, node_tokens,
+};
 use super::listener_tls::tls_settings;
-use klog_auth::{SaslCredentials, SaslMechanism, parse_jaas};
+use klog_auth::{GSSAPI, SaslCredentials, SaslMechanism};
 use klog_config::{BrokerConfig, ConfigError, SecurityProtocol, Topology};
+use klog_kerberos::Initiator;
 use klog_net::{ConnectionSettings, Security, Tls};
 
-const JAAS: &str = "sasl.jaas.config";
 /// Nodes notice soon that the network works again.
 const LOST_AFTER: Duration = Duration::from_secs(3);
 
@@ -21,9 +24,6 @@ pub struct NodeLinks {
     /// To the first listener of `controller.listener.names`.
     pub controllers: ConnectionSettings,
 }
-
-/// A key with its problem.
-type Problem = (String, String);
 
 impl NodeLinks {
     /// # Errors
@@ -74,6 +74,11 @@ fn security(
     }
     if protocol.has_sasl() {
         let name = config.security.text(listener, mechanism_key);
+        if name == GSSAPI {
+            let identity = kerberos_identity(&config.security, listener)?;
+            security.kerberos = Some(Arc::new(Initiator::new(identity)));
+            return Ok(security);
+        }
         let used = mechanism(name).map_err(|message| (mechanism_key.to_owned(), message))?;
         if used == SaslMechanism::OAuthBearer {
             security.oauth = Some(node_tokens(&config.security, listener)?);
@@ -97,12 +102,10 @@ fn login(
     listener: &str,
     mechanism: SaslMechanism,
 ) -> Result<SaslCredentials, Problem> {
-    let key = format!("listener.name.{listener}.{mechanism}.").to_lowercase() + JAAS;
-    let line = config.security.of_mechanism(listener, mechanism.name(), JAAS);
-    let found = match line.map(|line| parse_jaas(line.expose())) {
-        Some(Ok(login)) => login,
-        Some(Err(fault)) => return Err((key, fault.to_string())),
-        None => return Err((key, "is missing: the nodes log in to each other with it".into())),
+    let (name, module) = (mechanism.name(), mechanism.login_module());
+    let key = jaas_key(listener, name);
+    let Some(found) = listener_login(&config.security, listener, name, module)? else {
+        return Err((key, "is missing: the nodes log in to each other with it".into()));
     };
     match (found.option("username"), found.option("password")) {
         (Some(user), Some(password)) => {

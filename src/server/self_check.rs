@@ -68,12 +68,17 @@ fn connect(
         Some((own, client)) => own.tls.rehearse(client, &advertised_host(config, listener))?,
         None => Principal::ANONYMOUS,
     };
-    let Some(login) = &security.sasl else {
+    if security.sasl.is_none() && security.kerberos.is_none() {
         return Ok(security.oauth.is_none().then_some(certified));
-    };
+    }
     let all = sasl_listeners(config).unwrap_or_default();
     let Some((_, sasl)) = all.iter().find(|(name, _)| **name == *listener.name) else {
         return Ok(None);
+    };
+    let Some(login) = &security.sasl else {
+        let lacking = "nodes log in with GSSAPI, which sasl.enabled.mechanisms lacks";
+        let user = sasl.kerberos.as_ref().ok_or(lacking)?.own_user();
+        return Ok(Some(Principal::user(user.map_err(|cause| cause.to_string())?)));
     };
     let (mechanism, user) = (login.mechanism, &login.username);
     if !sasl.mechanisms.contains(&mechanism) {

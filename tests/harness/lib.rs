@@ -13,6 +13,8 @@ pub mod dump;
 pub mod history;
 pub mod issuer;
 pub mod kcat;
+#[cfg(feature = "ci")]
+pub mod kerberos;
 pub mod klog_only;
 pub mod listening;
 #[cfg(feature = "ci")]

@@ -3,6 +3,7 @@
 
 mod consumer_protocol;
 mod failover;
+mod kerberos;
 mod lost_machine;
 mod matrix;
 mod mirror;

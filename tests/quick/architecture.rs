@@ -190,6 +190,8 @@ fn links_between_documents_lead_to_files() {
     let mut links = 0;
     for page in pages.filter(|page| page.extension().is_some_and(|e| e == "md")) {
         let text = fs::read_to_string(&page).expect("a page is readable");
+        // Code between backticks has no links.
+        let text: String = text.lines().flat_map(|line| line.split('`').step_by(2)).collect();
         let targets = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
         for target in targets.filter(|it| !it.is_empty() && !it.contains("://")) {
             links += 1;

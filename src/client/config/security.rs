@@ -1,12 +1,15 @@
 //! The properties of TLS and SASL. They depend on each other, so they are collected first and
 //! checked together.
 
+use std::sync::Arc;
+
 use super::properties::{Entry, HIDDEN, bad_value};
 use super::supported::Setter;
 use super::value::{self, Expected};
 use super::{ClientConfig, PropertyError};
-use klog_auth::{JaasLogin, LoginModule, SaslCredentials, SaslMechanism, parse_jaas};
+use klog_auth::{GSSAPI, JaasLogin, LoginModule, SaslCredentials, SaslMechanism, parse_jaas};
 use klog_base::Secret;
+use klog_kerberos::{Identity, Initiator, KEYTAB, PRINCIPAL, SERVICE_NAME, jaas_file_login};
 use klog_login::{AWS_MSK_IAM, LoginFault, LoginProperties, TOKEN_COMMAND};
 use klog_net::{Tls, TlsSettings, TlsSource, TlsVersion};
 
@@ -58,6 +61,8 @@ pub(super) struct SecurityProperties {
     password: Option<Secret>,
     /// Whether the mechanism is AWS_MSK_IAM, which only clients have.
     is_iam: bool,
+    is_gssapi: bool,
+    has_kerberos_property: bool,
     pub(super) has_command: bool,
     /// Faults of values, which count only if the protocol uses their part.
     faults: Vec<(Option<Part>, PropertyError)>,
@@ -101,6 +106,22 @@ impl SecurityProperties {
         problems
     }
 
+    /// The login in the JAAS file of Kafka's tools, if the properties have no credentials.
+    fn login_of_jaas_file(&self, entries: &[Entry]) -> Result<Option<JaasLogin>, PropertyError> {
+        let has_principal = entries.iter().any(|(name, _)| name == PRINCIPAL);
+        let module = match self.mechanism {
+            _ if self.is_iam || self.password.is_some() || has_principal => return Ok(None),
+            Some(SaslMechanism::OAuthBearer) => return Ok(None),
+            Some(mechanism) => mechanism.login_module(),
+            None => LoginModule::Kerberos,
+        };
+        jaas_file_login(&["KafkaClient"], module).map_err(|fault| PropertyError::BadValue {
+            name: "sasl.jaas.config".into(),
+            value: format!("{HIDDEN}, because {fault}"),
+            wanted: "set",
+        })
+    }
+
     fn set_login(&self, entries: &[Entry], config: &mut ClientConfig) -> Result<(), PropertyError> {
         let jaas = self.jaas.as_ref().map(|line| {
             parse_jaas(line.expose()).map_err(|fault| {
@@ -112,7 +133,10 @@ impl SecurityProperties {
                 }
             })
         });
-        let jaas = jaas.transpose()?;
+        let jaas = match jaas {
+            Some(line) => Some(line?),
+            None => self.login_of_jaas_file(entries)?,
+        };
         let ClientConfig { bootstrap, security, .. } = config;
         let login = LoginProperties { entries, jaas: jaas.as_ref(), bootstrap };
         let refused = |fault: LoginFault| bad_value(fault.name, HIDDEN, fault.wanted);
@@ -126,6 +150,21 @@ impl SecurityProperties {
                     Err(bad_value("sasl.jaas.config", HIDDEN, "IAMLoginModule for AWS_MSK_IAM"))
                 }
             };
+        }
+        let fits_kerberos = match &jaas {
+            Some(login) => login.module == LoginModule::Kerberos,
+            None => self.is_gssapi || (self.has_kerberos_property && self.password.is_none()),
+        };
+        if fits_kerberos && self.mechanism.is_none() {
+            let property = |key: &str| Some(entries.iter().rfind(|it| it.0 == key)?.1.clone());
+            let wanted = "set for a keytab, unless sasl.jaas.config has a principal";
+            let identity = Identity::new(jaas.as_ref(), &property)
+                .ok_or_else(|| bad_value(PRINCIPAL, HIDDEN, wanted))?;
+            security.kerberos = Some(Arc::new(Initiator::new(identity)));
+            return Ok(());
+        }
+        if self.is_gssapi {
+            return Err(bad_value("sasl.jaas.config", HIDDEN, "Krb5LoginModule for GSSAPI"));
         }
         let mechanism = check_mechanism(self.mechanism, jaas.as_ref())?;
         if mechanism == SaslMechanism::OAuthBearer {
@@ -149,7 +188,7 @@ impl SecurityProperties {
     }
 }
 
-/// Kafka's default mechanism is GSSAPI, which is seldom what a configuration without one means.
+/// Kafka's default mechanism is GSSAPI, which is seldom meant without a setting of Kerberos.
 fn check_mechanism(
     mechanism: Option<SaslMechanism>,
     jaas: Option<&JaasLogin>,
@@ -171,10 +210,7 @@ fn check_mechanism(
             "OAUTHBEARER, as sasl.jaas.config has OAuthBearerLoginModule"
         }
         (Some(LoginModule::AwsIam), _) => "AWS_MSK_IAM, as sasl.jaas.config has IAMLoginModule",
-        (Some(LoginModule::Kerberos), _) => {
-            let wanted = "PlainLoginModule, ScramLoginModule or OAuthBearerLoginModule: klog's client has no GSSAPI (Kerberos)";
-            return Err(bad_value("sasl.jaas.config", HIDDEN, wanted));
-        }
+        (Some(LoginModule::Kerberos), _) => "GSSAPI, as sasl.jaas.config has Krb5LoginModule",
         (None, None) => MECHANISMS,
     };
     Err(bad_value("sasl.mechanism", given, wanted))
@@ -182,7 +218,8 @@ fn check_mechanism(
 
 const MISSING_PROTOCOL: Expected = "SSL, SASL_SSL or SASL_PLAINTEXT for the properties of TLS and SASL to have an effect, or PLAINTEXT to ignore them";
 
-const MECHANISMS: Expected = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, or AWS_MSK_IAM: klog's client has no GSSAPI (Kerberos)";
+const MECHANISMS: Expected =
+    "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, or GSSAPI or AWS_MSK_IAM";
 
 const QUOTES: [char; 2] = ['"', '\''];
 
@@ -252,7 +289,14 @@ fn jaas_line(all: &mut SecurityProperties, text: &str) -> Result<(), Expected> {
 fn mechanism(all: &mut SecurityProperties, text: &str) -> Result<(), Expected> {
     (all.mechanism, all.is_iam) =
         (SaslMechanism::named(text), text.eq_ignore_ascii_case(AWS_MSK_IAM));
-    if all.mechanism.is_some() || all.is_iam { Ok(()) } else { Err(MECHANISMS) }
+    all.is_gssapi = text.eq_ignore_ascii_case(GSSAPI);
+    if all.mechanism.is_some() || all.is_iam || all.is_gssapi { Ok(()) } else { Err(MECHANISMS) }
+}
+
+/// `klog_kerberos` reads the values together.
+fn kerberos(all: &mut SecurityProperties, text: &str) -> Result<(), Expected> {
+    all.has_kerberos_property = true;
+    if text.starts_with(QUOTES) { Err("a value without quotes") } else { Ok(()) }
 }
 
 /// `set!(field = parser)` sets one field.
@@ -300,6 +344,7 @@ pub(super) const SECURITY: &[(&[&str], Setter)] = &[
     (&["ssl.keymanager.algorithm", "ssl.trustmanager.algorithm"], tls(|_, text| is_one_of(text, &["SunX509", "NewSunX509", "PKIX"], "SunX509 or PKIX"))),
     (&["sasl.mechanism", "sasl.mechanisms"], sasl(mechanism)),
     (&["sasl.jaas.config"], sasl(jaas_line)),
+    (&[KEYTAB, PRINCIPAL, SERVICE_NAME], sasl(kerberos)),
     (&["sasl.username"], sasl(set!(username = |text| value::named(text).map(Some)))),
     (&["sasl.password"], sasl(set!(password = secret))),
 ];

@@ -67,7 +67,10 @@ fn faults_say_what_to_do_and_hide_secrets() {
         (vec![("sasl.password", "hunter2")], "`security.protocol` must be SSL, SASL_SSL"),
         (vec![sasl], "`sasl.mechanism` must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"),
         (vec![sasl, ("sasl.mechanism", "PLAIN")], "`sasl.jaas.config` must be a login module"),
-        (vec![sasl, ("sasl.mechanism", "GSSAPI")], "no GSSAPI (Kerberos)"),
+        (
+            vec![sasl, ("sasl.mechanism", "GSSAPI"), ("sasl.jaas.config", &plain)],
+            "Krb5LoginModule for GSSAPI",
+        ),
         (vec![sasl, ("sasl.jaas.config", &plain)], "must be PLAIN, as sasl.jaas.config has Plain"),
         (
             vec![sasl, ("sasl.mechanism", "SCRAM-SHA-256"), ("sasl.jaas.config", &plain)],
@@ -77,7 +80,7 @@ fn faults_say_what_to_do_and_hide_secrets() {
             vec![sasl, ("sasl.mechanism", "PLAIN"), ("sasl.jaas.config", &unfinished)],
             "a closing quote for the value; the fault is at column 92",
         ),
-        (vec![sasl, ("sasl.jaas.config", kerberos)], "no GSSAPI (Kerberos)"),
+        (vec![sasl, ("sasl.jaas.config", kerberos)], "`sasl.kerberos.principal` must be set"),
         (
             vec![("security.protocol", "SSL"), ("ssl.keystore.key", "hunter2")],
             "`ssl.keystore.key` must be PEM text; the property for a file ends with `.location`",

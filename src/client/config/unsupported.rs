@@ -76,13 +76,10 @@ pub(super) const UNSUPPORTED: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "klog's client has no GSSAPI (Kerberos); it has PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER",
+        "klog's client runs no kinit: it renews tickets itself, after 80 % of their lifetime",
         &[
-            "sasl.kerberos.keytab",
             "sasl.kerberos.kinit.cmd",
             "sasl.kerberos.min.time.before.relogin",
-            "sasl.kerberos.principal",
-            "sasl.kerberos.service.name",
             "sasl.kerberos.ticket.renew.jitter",
             "sasl.kerberos.ticket.renew.window.factor",
         ],

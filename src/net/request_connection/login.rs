@@ -3,14 +3,15 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use bytes::Bytes;
 use tokio::time::Instant;
 
 use super::setup::host_of;
 use super::writer::Writer;
 use super::{ConnectionError, RequestConnection};
 use crate::oauth::without_secrets;
-use crate::{RenewingLogin, Security, SecurityError};
-use klog_auth::{SaslClient, SaslCredentials, SaslMechanism};
+use crate::{KerberosLogin, KerberosStep, RenewingLogin, Security, SecurityError};
+use klog_auth::{GSSAPI, SaslClient, SaslCredentials, SaslMechanism};
 use klog_base::{ErrorCode, Secret};
 use klog_wire::SecretBytes;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
@@ -61,11 +62,40 @@ impl Login {
 
     /// Logs in, or renews the session.
     pub(super) async fn run(&mut self, writer: &mut Writer) -> Result<(), ConnectionError> {
+        if let Some(login) = self.security.kerberos.clone() {
+            return self.run_with_ticket(&*login, writer).await;
+        }
         match (self.security.renewing().cloned(), self.security.sasl.clone()) {
             (Some(login), _) => self.run_with_lease(&login, writer).await,
             (None, Some(it)) => self.exchange(it.mechanism.name(), &it, writer).await,
             (None, None) => Ok(()),
         }
+    }
+
+    async fn run_with_ticket(
+        &mut self,
+        login: &dyn KerberosLogin,
+        writer: &mut Writer,
+    ) -> Result<(), ConnectionError> {
+        let address = writer.address.clone();
+        let insecure = |cause: SecurityError| ConnectionError::insecure(&address, cause);
+        if let Some(refusal) = shake_hands(GSSAPI, writer).await? {
+            let detail = match refusal {
+                HandshakeRefusal::Enables(others) => {
+                    format!("the listener does not enable {GSSAPI}, but {}", others.join(", "))
+                }
+                HandshakeRefusal::Code(code) => code.to_string(),
+            };
+            return Err(insecure(SecurityError::Kerberos { detail, may_recover: false }));
+        }
+        let mut step = login.begin(host_of(&address)).await;
+        while let KerberosStep::Send(token, exchange) = step.map_err(insecure)? {
+            step = match self.authenticate(token, writer).await? {
+                Ok(answer) => exchange.respond(answer).await,
+                Err(message) => Err(exchange.refused(&message)),
+            };
+        }
+        Ok(())
     }
 
     async fn run_with_lease(
@@ -124,18 +154,13 @@ impl Login {
             let username = credentials.username.clone();
             SecurityError::LoginRefused { username, mechanism, message }
         };
-        let handshake = SaslHandshakeRequest { mechanism: name.into(), ..Default::default() };
-        let answer = writer.call(&handshake, HANDSHAKE_VERSION).await?;
-        match ErrorCode::from_wire(answer.error_code) {
-            ErrorCode::None => {}
-            ErrorCode::UnsupportedSaslMechanism if !answer.mechanisms.is_empty() => {
-                let enabled = answer.mechanisms.iter().map(ToString::to_string).collect();
-                return Err(insecure(SecurityError::MechanismNotEnabled { mechanism, enabled }));
-            }
-            ErrorCode::IllegalSaslState | ErrorCode::UnsupportedSaslMechanism => {
-                return Err(insecure(SecurityError::NoSasl));
-            }
-            code => return Err(insecure(refused(code.to_string()))),
+        if let Some(refusal) = shake_hands(name, writer).await? {
+            return Err(insecure(match refusal {
+                HandshakeRefusal::Enables(enabled) => {
+                    SecurityError::MechanismNotEnabled { mechanism, enabled }
+                }
+                HandshakeRefusal::Code(code) => refused(code.to_string()),
+            }));
         }
 
         let mut nonce = [0; 18];
@@ -146,19 +171,53 @@ impl Login {
         };
         let mut token = Some(first);
         while let Some(auth_bytes) = token {
-            let auth_bytes = SecretBytes(auth_bytes.into());
-            let request = SaslAuthenticateRequest { auth_bytes, ..Default::default() };
-            let answer = writer.call(&request, self.version).await?;
-            if answer.error_code != 0 {
-                let code = ErrorCode::from_wire(answer.error_code);
-                let message =
-                    answer.error_message.map_or(code.to_string(), |text| text.to_string());
-                return Err(insecure(refused(message)));
-            }
-            token = client.respond(&answer.auth_bytes.0).map_err(|cause| insecure(cause.into()))?;
-            self.renew_at = renewal(&answer);
+            let answer = self.authenticate(auth_bytes, writer).await?;
+            let answer = answer.map_err(|message| insecure(refused(message)))?;
+            token = client.respond(&answer).map_err(|cause| insecure(cause.into()))?;
         }
         Ok(())
+    }
+
+    /// Sends a token. Returns the broker's token, or the message of its refusal.
+    async fn authenticate(
+        &mut self,
+        token: Vec<u8>,
+        writer: &mut Writer,
+    ) -> Result<Result<Bytes, String>, ConnectionError> {
+        let auth_bytes = SecretBytes(token.into());
+        let request = SaslAuthenticateRequest { auth_bytes, ..Default::default() };
+        let answer = writer.call(&request, self.version).await?;
+        if answer.error_code != 0 {
+            let code = ErrorCode::from_wire(answer.error_code);
+            return Ok(Err(answer.error_message.map_or(code.to_string(), |text| text.to_string())));
+        }
+        self.renew_at = renewal(&answer);
+        Ok(Ok(answer.auth_bytes.0))
+    }
+}
+
+enum HandshakeRefusal {
+    /// The listener has only these other mechanisms.
+    Enables(Vec<String>),
+    Code(ErrorCode),
+}
+
+async fn shake_hands(
+    mechanism: &'static str,
+    writer: &mut Writer,
+) -> Result<Option<HandshakeRefusal>, ConnectionError> {
+    let handshake = SaslHandshakeRequest { mechanism: mechanism.into(), ..Default::default() };
+    let answer = writer.call(&handshake, HANDSHAKE_VERSION).await?;
+    match ErrorCode::from_wire(answer.error_code) {
+        ErrorCode::None => Ok(None),
+        ErrorCode::UnsupportedSaslMechanism if !answer.mechanisms.is_empty() => {
+            let enabled = answer.mechanisms.iter().map(ToString::to_string).collect();
+            Ok(Some(HandshakeRefusal::Enables(enabled)))
+        }
+        ErrorCode::IllegalSaslState | ErrorCode::UnsupportedSaslMechanism => {
+            Err(ConnectionError::insecure(&writer.address, SecurityError::NoSasl))
+        }
+        code => Ok(Some(HandshakeRefusal::Code(code))),
     }
 }
 

@@ -1,9 +1,10 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytestring::ByteString;
 
-use crate::{Dialer, OAuthTokens, RenewingLogin, Tls};
-use klog_auth::SaslCredentials;
+use crate::{Dialer, KerberosLogin, OAuthTokens, RenewingLogin, Tls};
+use klog_auth::{GSSAPI, SaslCredentials};
 
 /// Settings of an outgoing connection.
 #[derive(Clone, Debug)]
@@ -54,6 +55,8 @@ pub struct Security {
     /// A login that only properties set up, instead of both: Amazon's IAM, Google, Azure, Strimzi,
     /// an assertion or a command.
     pub cloud: Option<RenewingLogin>,
+    /// A login with Kerberos, instead of the others. Only properties set it up.
+    pub kerberos: Option<Arc<dyn KerberosLogin>>,
     /// A proxy, or other addresses for the brokers. `klog.proxy`, `klog.address.map`
     pub dialer: Dialer,
 }
@@ -61,6 +64,9 @@ pub struct Security {
 impl Security {
     /// The name of the SASL mechanism; `None` without a login.
     pub fn mechanism(&self) -> Option<&'static str> {
+        if self.kerberos.is_some() {
+            return Some(GSSAPI);
+        }
         let of_password = self.sasl.as_ref().map(|sasl| sasl.mechanism.name());
         self.renewing().map(|login| login.source.mechanism()).or(of_password)
     }

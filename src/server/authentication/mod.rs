@@ -4,8 +4,10 @@
 //!
 //! - SaslHandshake v0 continues with bare tokens, v1 with SaslAuthenticate requests (KIP-152)
 //! - SaslAuthenticate v1 says how long the session lasts (KIP-368)
+//! - A Kerberos ticket without a handshake begins bare tokens too, as before KIP-43
 
 mod accounts;
+mod kerberos;
 mod node_tokens;
 mod settings;
 #[cfg(test)]
@@ -19,15 +21,19 @@ use std::time::{Duration, Instant};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::accounts::BrokerAccounts;
+pub use self::kerberos::kerberos_identity;
 pub use self::node_tokens::node_tokens;
-pub use self::settings::{SaslListeners, SaslSettings, mechanism, sasl_listeners};
+pub use self::settings::{
+    Problem, SaslListeners, SaslSettings, jaas_key, listener_login, mechanism, sasl_listeners,
+};
 pub use self::token_logins::TokenLogins;
 
 use super::reply::{Answer, frame};
 use klog_auth::{
-    Accounts, LoginRefused, Principal, SaslMechanism, SaslServer, ServerToken, TokenFault,
+    Accounts, GSSAPI, LoginRefused, Principal, SaslMechanism, SaslServer, ServerToken, TokenFault,
 };
 use klog_base::{Cursor, ErrorCode};
+use klog_kerberos::Acceptance;
 use klog_os::Chunk;
 use klog_wire::api_versions::ApiVersionsRequest;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
@@ -38,9 +44,6 @@ use klog_wire::{DecodeError, EncodeError, Request, RequestHeader, SecretBytes, d
 pub const LOGIN_TIME: Duration = Duration::from_secs(10);
 /// The longest name of an unknown mechanism in the log.
 const MAX_LOGGED_CHARS: usize = 40;
-
-const KEYS_OUTDATED: Result<ServerToken, LoginRefused> =
-    Err(LoginRefused::Token(TokenFault::KeysOutdated));
 
 /// The reason why a connection ends without an answer.
 #[derive(Debug, thiserror::Error)]
@@ -55,9 +58,10 @@ pub enum LoginError {
     Expired,
     #[error("the client did not log in within {} seconds", LOGIN_TIME.as_secs())]
     Late,
-    /// Read the keys for tokens, then admit the same frame again.
+    /// The answer needs an issuer's keys, or the Kerberos library. Await [`Session::prepare`], then
+    /// admit the same frame again.
     #[error("the keys for tokens are not known")]
-    KeysOutdated,
+    Pending,
     #[error("unsupported version {version} of API {key}; see ApiVersions")]
     Version { key: i16, version: i16 },
     #[error(transparent)]
@@ -108,16 +112,63 @@ enum State {
 
 /// The exchange of tokens.
 struct Tokens {
-    mechanism: SaslMechanism,
-    server: SaslServer,
+    mechanism: &'static str,
+    server: Verifier,
     /// Whether tokens have no headers.
     are_bare: bool,
+}
+
+enum Verifier {
+    Accounts(SaslServer),
+    Kerberos(Acceptance),
+}
+
+/// A failed login.
+struct Denial {
+    /// For the client.
+    message: String,
+    /// Only for the log.
+    detail: Option<String>,
+}
+
+impl Denial {
+    fn new(message: impl ToString) -> Denial {
+        Denial { message: message.to_string(), detail: None }
+    }
+
+    fn with_answer(self, answer: Vec<Chunk>) -> Admitted {
+        let reason = match self.detail {
+            Some(detail) => format!("{}: {detail}", self.message),
+            None => self.message,
+        };
+        Admitted::Failed { answer, code: ErrorCode::SaslAuthenticationFailed, reason }
+    }
+}
+
+impl Verifier {
+    /// `None` until [`Session::prepare`] has run.
+    fn respond(
+        &mut self,
+        token: &Bytes,
+        accounts: &dyn Accounts,
+    ) -> Option<Result<ServerToken, Denial>> {
+        match self {
+            Verifier::Accounts(server) => match server.respond(token, accounts) {
+                Err(LoginRefused::Token(TokenFault::KeysOutdated)) => None,
+                answer => Some(answer.map_err(Denial::new)),
+            },
+            Verifier::Kerberos(login) => {
+                let answer = login.respond(token)?;
+                Some(answer.map_err(|it| Denial { message: it.message, detail: it.detail }))
+            }
+        }
+    }
 }
 
 struct Login {
     principal: Principal,
     proof: Proof,
-    mechanism: SaslMechanism,
+    mechanism: &'static str,
     /// The end of the session, if it has one.
     end: Option<Instant>,
 }
@@ -152,10 +203,19 @@ impl Session {
         self.sasl.is_some() && self.login.is_none()
     }
 
+    /// Does the slow work after [`LoginError::Pending`], without blocking this thread.
+    pub async fn prepare(&mut self, accounts: &BrokerAccounts) {
+        let State::Tokens(tokens) = &mut self.state else { return };
+        match &mut tokens.server {
+            Verifier::Accounts(_) => accounts.refresh_keys().await,
+            Verifier::Kerberos(login) => login.prepare().await,
+        }
+    }
+
     /// Decides on the connection's next frame. `nonce` makes 18 random bytes.
     ///
     /// # Errors
-    /// The reason to close the connection; for `KeysOutdated` only if it persists.
+    /// The reason to close the connection; for `Pending` only if it persists.
     pub fn admit(
         &mut self,
         bytes: &Bytes,
@@ -166,20 +226,25 @@ impl Session {
         let Some(sasl) = self.sasl.clone() else {
             return Ok(Admitted::Request(self.certified.clone()));
         };
+        if let (State::Closed, Some(acceptor)) = (&self.state, &sasl.kerberos)
+            && Acceptance::is_ticket(bytes)
+        {
+            let server = Verifier::Kerberos(Acceptance::new(acceptor.clone()));
+            self.state =
+                State::Tokens(Box::new(Tokens { mechanism: GSSAPI, server, are_bare: true }));
+        }
         if let State::Tokens(tokens) = &mut self.state
             && tokens.are_bare
         {
-            let answer = tokens.server.respond(bytes, accounts);
-            if answer == KEYS_OUTDATED {
-                return Err(LoginError::KeysOutdated);
-            }
+            let answer = tokens.server.respond(bytes, accounts).ok_or(LoginError::Pending)?;
             let mechanism = tokens.mechanism;
             return Ok(match self.step(answer, mechanism, &sasl, accounts, now) {
-                Ok((token, _)) => Admitted::Answered(vec![Chunk::Bytes(with_length(&token))]),
-                Err(reason) => {
-                    let code = ErrorCode::SaslAuthenticationFailed;
-                    Admitted::Failed { answer: Vec::new(), code, reason }
+                // The last bare token of GSSAPI has no answer.
+                Ok((token, _)) if token.is_empty() && mechanism == GSSAPI => {
+                    Admitted::Answered(Vec::new())
                 }
+                Ok((token, _)) => Admitted::Answered(vec![Chunk::Bytes(with_length(&token))]),
+                Err(denial) => denial.with_answer(Vec::new()),
             });
         }
         let key = bytes.first_chunk().map_or(-1, |key| i16::from_be_bytes(*key));
@@ -206,9 +271,7 @@ impl Session {
             State::Tokens(tokens) => {
                 let (header, request) = decode::<SaslAuthenticateRequest>(bytes)?;
                 let answer = tokens.server.respond(&request.auth_bytes.0, accounts);
-                if answer == KEYS_OUTDATED {
-                    return Err(LoginError::KeysOutdated);
-                }
+                let answer = answer.ok_or(LoginError::Pending)?;
                 let mechanism = tokens.mechanism;
                 let stepped = self.step(answer, mechanism, &sasl, accounts, now);
                 let respond = |response: SaslAuthenticateResponse| {
@@ -224,14 +287,14 @@ impl Session {
                         })?;
                         Ok(Admitted::Answered(answer))
                     }
-                    Err(reason) => {
+                    Err(denial) => {
                         let code = ErrorCode::SaslAuthenticationFailed;
                         let answer = respond(SaslAuthenticateResponse {
                             error_code: code.to_wire(),
-                            error_message: Some(reason.as_str().into()),
+                            error_message: Some(denial.message.as_str().into()),
                             ..Default::default()
                         })?;
-                        Ok(Admitted::Failed { answer, code, reason })
+                        Ok(denial.with_answer(answer))
                     }
                 }
             }
@@ -247,13 +310,19 @@ impl Session {
     ) -> Result<Admitted, LoginError> {
         let (header, request) = decode::<SaslHandshakeRequest>(bytes)?;
         let allowed = match &self.login {
-            Some(login) => std::slice::from_ref(&login.mechanism),
-            None => &sasl.mechanisms,
+            Some(login) => vec![login.mechanism],
+            None => sasl.names(),
         };
-        let names = || allowed.iter().map(|one| one.name().into()).collect();
+        let names = || allowed.iter().map(|one| (*one).into()).collect();
         // Kafka compares the exact name, and so do its clients.
-        let chosen = allowed.iter().find(|one| one.name() == &*request.mechanism);
-        let Some(mechanism) = chosen.copied() else {
+        let chosen = allowed.iter().find(|one| **one == &*request.mechanism).and_then(|name| {
+            let server = match SaslMechanism::named(name) {
+                Some(mechanism) => Verifier::Accounts(SaslServer::start(mechanism, nonce)),
+                None => Verifier::Kerberos(Acceptance::new(sasl.kerberos.clone()?)),
+            };
+            Some((*name, server))
+        });
+        let Some((mechanism, server)) = chosen else {
             let code = ErrorCode::UnsupportedSaslMechanism;
             let response = SaslHandshakeResponse {
                 error_code: code.to_wire(),
@@ -266,7 +335,6 @@ impl Session {
             return Ok(Admitted::Failed { answer, code, reason });
         };
         let response = SaslHandshakeResponse { mechanisms: names(), ..Default::default() };
-        let server = SaslServer::start(mechanism, nonce);
         let are_bare = header.api_version == 0;
         self.state = State::Tokens(Box::new(Tokens { mechanism, server, are_bare }));
         Ok(Admitted::Answered(encode::<SaslHandshakeRequest>(response, &header)?))
@@ -276,26 +344,26 @@ impl Session {
     /// ms once the client has logged in.
     fn step(
         &mut self,
-        answer: Result<ServerToken, LoginRefused>,
-        mechanism: SaslMechanism,
+        answer: Result<ServerToken, Denial>,
+        mechanism: &'static str,
         sasl: &SaslSettings,
         accounts: &dyn Accounts,
         now: Instant,
-    ) -> Result<(Vec<u8>, i64), String> {
-        let answer = answer.map_err(|refused| refused.to_string())?;
+    ) -> Result<(Vec<u8>, i64), Denial> {
+        let answer = answer?;
         let Some(login) = answer.login else { return Ok((answer.token, 0)) };
         let (principal, proof, left) = match login.is_token {
             false => (Principal::user(login.user), Proof::Own, login.max_session),
             // `None`: it was deleted a moment ago.
             true => match accounts.token_owner(&login.user) {
                 Some(owner) => (owner.principal, Proof::Token, Some(owner.left)),
-                None => return Err(LoginRefused::WrongPassword.to_string()),
+                None => return Err(Denial::new(LoginRefused::WrongPassword)),
             },
         };
         if let Some(last) = &self.login
             && last.principal != principal
         {
-            return Err("a session cannot continue as another user".to_owned());
+            return Err(Denial::new("a session cannot continue as another user"));
         }
         let limit = u64::try_from(sasl.session_ms(mechanism)).ok().filter(|ms| *ms > 0);
         let lifetime = limit.map(Duration::from_millis).into_iter().chain(left).min();

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::kerberos::acceptor;
 use super::token_issuer::TokenIssuer;
-use klog_auth::{JaasLogin, LoginModule, SaslMechanism, parse_jaas};
+use klog_auth::{GSSAPI, JaasLogin, LoginModule, SaslMechanism, parse_jaas};
 use klog_base::Secret;
-use klog_config::{BrokerConfig, ConfigError, Listener, SecurityProtocol};
+use klog_config::{BrokerConfig, ConfigError, Listener, SecurityConfig, SecurityProtocol};
+use klog_kerberos::{Acceptor, jaas_file_login};
 
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const JAAS: &str = "sasl.jaas.config";
@@ -23,14 +25,16 @@ const ACCOUNT: &str = "user_";
 /// The settings of a listener with SASL.
 #[derive(Debug)]
 pub struct SaslSettings {
-    /// `sasl.enabled.mechanisms`.
+    /// `sasl.enabled.mechanisms`, without GSSAPI.
     pub mechanisms: Vec<SaslMechanism>,
+    /// The keys and rules for GSSAPI, if it is enabled.
+    pub kerberos: Option<Arc<Acceptor>>,
     /// The accounts of PLAIN: user and password.
     pub plain_users: BTreeMap<String, Secret>,
     /// The issuer of tokens for OAUTHBEARER.
     pub issuer: Option<Arc<TokenIssuer>>,
     /// `connections.max.reauth.ms` of each mechanism with such a limit.
-    pub session_ms: Vec<(SaslMechanism, i64)>,
+    pub session_ms: Vec<(&'static str, i64)>,
     /// `sasl.server.max.receive.size`.
     pub max_receive_bytes: usize,
     /// `connection.failed.authentication.delay.ms`.
@@ -38,8 +42,14 @@ pub struct SaslSettings {
 }
 
 impl SaslSettings {
+    /// The names of all enabled mechanisms.
+    pub fn names(&self) -> Vec<&'static str> {
+        let others = self.mechanisms.iter().map(|it| it.name());
+        self.kerberos.iter().map(|_| GSSAPI).chain(others).collect()
+    }
+
     /// The longest session after a login with this mechanism, in ms; 0 without a limit.
-    pub fn session_ms(&self, mechanism: SaslMechanism) -> i64 {
+    pub fn session_ms(&self, mechanism: &str) -> i64 {
         let limit = self.session_ms.iter().find(|(limited, _)| *limited == mechanism);
         limit.map_or(0, |(_, ms)| *ms)
     }
@@ -69,7 +79,7 @@ pub fn sasl_listeners(config: &BrokerConfig) -> Result<SaslListeners, Vec<Config
 }
 
 /// A key with its problem.
-type Problem = (String, String);
+pub type Problem = (String, String);
 
 fn read(
     config: &BrokerConfig,
@@ -81,6 +91,7 @@ fn read(
         mechanisms: Vec::new(),
         plain_users: BTreeMap::new(),
         issuer: None,
+        kerberos: None,
         session_ms: Vec::new(),
         max_receive_bytes: security.text(name, "sasl.server.max.receive.size").parse().unwrap_or(0),
         failure_delay: Duration::from_millis(
@@ -88,6 +99,10 @@ fn read(
         ),
     };
     for text in security.text(name, MECHANISMS).split(',').map(str::trim) {
+        if text == GSSAPI {
+            settings.kerberos = Some(Arc::new(acceptor(security, name)?));
+            continue;
+        }
         let mechanism = mechanism(text).map_err(|message| {
             (MECHANISMS.to_owned(), format!("listener {name} uses {protocol}, and {message}"))
         })?;
@@ -96,24 +111,28 @@ fn read(
         }
     }
     for mechanism in settings.mechanisms.iter().copied() {
-        let of = |key| security.of_mechanism(name, mechanism.name(), key);
-        let key = |key| format!("listener.name.{name}.{mechanism}.").to_lowercase() + key;
-        let login = login(mechanism, of(JAAS)).map_err(|message| (key(JAAS), message))?;
+        let key = jaas_key(name, mechanism.name());
+        // Only PLAIN needs a login, so the others do not depend on a JAAS file.
+        let read = if mechanism == SaslMechanism::Plain { listener_login } else { jaas_line };
+        let login = read(security, name, mechanism.name(), mechanism.login_module())?;
         match mechanism {
             SaslMechanism::Plain => {
-                let accounts = accounts(login).map_err(|message| (key(JAAS), message))?;
+                let accounts = accounts(login).map_err(|message| (key, message))?;
                 settings.plain_users = accounts;
             }
             SaslMechanism::OAuthBearer => {
                 let issuer = TokenIssuer::new(security, name, login.as_ref());
                 let issuer = issuer.map_err(|(at, message)| match at {
-                    JAAS => (key(JAAS), message),
+                    JAAS => (key, message),
                     at => (at.to_owned(), message),
                 })?;
                 settings.issuer = Some(Arc::new(issuer));
             }
             SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => {}
         }
+    }
+    for mechanism in settings.names() {
+        let of = |key| security.of_mechanism(name, mechanism, key);
         if of(HANDLER).is_some_and(|class| !TOKEN_HANDLERS.contains(&class.expose())) {
             let message = format!("klog runs no Java classes; remove the line for {mechanism}");
             return Err((HANDLER.to_owned(), message));
@@ -139,35 +158,54 @@ fn read(
     Ok(settings)
 }
 
-/// The mechanism with this name.
+/// The mechanism with this name, which is not GSSAPI.
 ///
 /// # Errors
 /// A message that names the mechanisms of klog.
 pub fn mechanism(name: &str) -> Result<SaslMechanism, String> {
     let known = SaslMechanism::ALL.into_iter().find(|one| one.name() == name);
     known.ok_or_else(|| {
-        let what = match name {
-            "GSSAPI" => "klog has no GSSAPI (Kerberos), the default".to_owned(),
-            other => format!("{other:?} is no mechanism"),
-        };
         let names = SaslMechanism::ALL.map(SaslMechanism::name).join(", ");
-        format!("{what}; use {names}")
+        format!("{name:?} is no mechanism; use {names}, {GSSAPI}")
     })
 }
 
-/// The JAAS line of a mechanism, if it has one.
-fn login(mechanism: SaslMechanism, line: Option<&Secret>) -> Result<Option<JaasLogin>, String> {
-    let Some(line) = line else { return Ok(None) };
-    let module = match mechanism {
-        SaslMechanism::Plain => LoginModule::Plain,
-        SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => LoginModule::Scram,
-        SaslMechanism::OAuthBearer => LoginModule::OAuthBearer,
-    };
-    let login = parse_jaas(line.expose()).map_err(|fault| fault.to_string())?;
-    match login.module == module {
-        true => Ok(Some(login)),
-        false => Err(format!("the login module is not the one of {mechanism}")),
+/// The key of a mechanism's JAAS line.
+pub fn jaas_key(listener: &str, mechanism: &str) -> String {
+    format!("listener.name.{listener}.{mechanism}.").to_lowercase() + JAAS
+}
+
+/// The JAAS line of a mechanism, else its login in the JAAS file of `KAFKA_OPTS`.
+///
+/// # Errors
+/// The line or the file is not valid.
+pub fn listener_login(
+    config: &SecurityConfig,
+    listener: &str,
+    mechanism: &str,
+    module: LoginModule,
+) -> Result<Option<JaasLogin>, Problem> {
+    if let Some(login) = jaas_line(config, listener, mechanism, module)? {
+        return Ok(Some(login));
     }
+    let own_section = listener.to_lowercase() + ".KafkaServer";
+    jaas_file_login(&[&own_section, "KafkaServer"], module)
+        .map_err(|fault| (jaas_key(listener, mechanism), format!("is missing, and {fault}")))
+}
+
+fn jaas_line(
+    config: &SecurityConfig,
+    listener: &str,
+    mechanism: &str,
+    module: LoginModule,
+) -> Result<Option<JaasLogin>, Problem> {
+    let Some(line) = config.of_mechanism(listener, mechanism, JAAS) else { return Ok(None) };
+    let message = match parse_jaas(line.expose()) {
+        Ok(login) if login.module == module => return Ok(Some(login)),
+        Ok(_) => format!("the login module is not the one of {mechanism}"),
+        Err(fault) => fault.to_string(),
+    };
+    Err((jaas_key(listener, mechanism), message))
 }
 
 /// The accounts of PLAIN. Those of SCRAM are in the metadata, and those of OAUTHBEARER at the issuer.
@@ -217,10 +255,7 @@ mod tests {
         assert_eq!([first, second], ["A", "B"]);
         assert_eq!(a.mechanisms, [SaslMechanism::Plain, SaslMechanism::ScramSha256]);
         assert_eq!(a.plain_users.keys().collect::<Vec<_>>(), ["b", "n"]);
-        assert_eq!(
-            (a.session_ms(SaslMechanism::Plain), a.session_ms(SaslMechanism::ScramSha256)),
-            (5000, 0)
-        );
+        assert_eq!((a.session_ms("PLAIN"), a.session_ms("SCRAM-SHA-256")), (5000, 0));
         assert_eq!((a.max_receive_bytes, a.failure_delay), (524288, Duration::from_millis(7)));
         assert_eq!(b.mechanisms, [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512]);
     }
@@ -231,10 +266,7 @@ mod tests {
         let jaas = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
         let plain = format!("{local}sasl.enabled.mechanisms=PLAIN\n");
         for (text, named) in [
-            (
-                local.to_owned(),
-                "klog has no GSSAPI (Kerberos), the default; use PLAIN, SCRAM-SHA-256",
-            ),
+            (local.to_owned(), "GSSAPI (Kerberos), the default mechanism, needs"),
             (
                 format!("{local}sasl.enabled.mechanisms=OAUTHBEARER"),
                 "sasl.oauthbearer.jwks.endpoint.url: is missing",

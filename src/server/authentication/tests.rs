@@ -67,7 +67,8 @@ fn session() -> Session {
         ],
         plain_users: BTreeMap::new(),
         issuer: None,
-        session_ms: vec![(SaslMechanism::Plain, SESSION_MS)],
+        kerberos: None,
+        session_ms: vec![("PLAIN", SESSION_MS)],
         max_receive_bytes: 1000,
         failure_delay: Duration::ZERO,
     }));
@@ -244,7 +245,7 @@ fn session_ends_with_the_token_or_its_own_limit() {
     for (limit, lifetime) in [(None, 60_000), (Some(5000), 5000), (Some(90_000), 60_000)] {
         let mut peer = Peer::new();
         let mut sasl = peer.session.sasl.take().unwrap();
-        let limits = limit.map(|ms| (SaslMechanism::OAuthBearer, ms));
+        let limits = limit.map(|ms| ("OAUTHBEARER", ms));
         Arc::get_mut(&mut sasl).unwrap().session_ms.extend(limits);
         peer.session.sasl = Some(sasl);
         let answer = peer.login(SaslMechanism::OAuthBearer, "", "token");
@@ -272,7 +273,7 @@ fn login_waits_for_the_keys_of_a_new_token() {
         let auth_bytes = SecretBytes(SaslClient::start(&credentials, [1; 18]).1.into());
         request(&SaslAuthenticateRequest { auth_bytes, ..Default::default() }, 2)
     };
-    assert!(matches!(peer.send(&step("new")), Err(LoginError::KeysOutdated)));
+    assert!(matches!(peer.send(&step("new")), Err(LoginError::Pending)));
     assert!(matches!(peer.send(&step("token")), Ok(Admitted::Answered(_))));
     assert_eq!(peer.principal().unwrap(), "User:alice");
 }

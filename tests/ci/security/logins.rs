@@ -299,7 +299,7 @@ fn secrets_of_the_configuration_are_in_no_output() {
         "{printed}"
     );
     let checked = serve(&["--check", "--set", "sasl.enabled.mechanisms=GSSAPI"]).stderr;
-    assert!(checked.contains("klog has no GSSAPI") && !checked.contains(PASSWORD), "{checked}");
+    assert!(checked.contains("Krb5LoginModule") && !checked.contains(PASSWORD), "{checked}");
 
     let describe = ["--bootstrap-server", &broker.open, "--describe", "--all"];
     let of_broker = ["--entity-type", "brokers", "--entity-name", "1"];

@@ -7,6 +7,7 @@ mod guarded_node;
 mod indirect_rights;
 mod kafka_acls;
 mod kafka_quotas;
+mod kerberos;
 mod listener_tls;
 mod listener_tls_mistakes;
 pub mod logins;
