@@ -45,7 +45,7 @@ impl BucketArgs {
         if catalog.topics.is_empty() && catalog.damage.is_empty() {
             let error = anyhow::anyhow!("{url} has no tiered topics");
             let hint =
-                "give the value of klog.remote.url, or the folder of a cluster or a topic in it";
+                "give the value of klog.remote.url, or the directory of a cluster or a topic in it";
             return Err(advise(error, hint));
         }
         Ok(catalog)

@@ -48,7 +48,7 @@ pub struct ClientArgs {
     #[arg(long, value_name = "FILE", display_order = 802)]
     pub command_config: Option<PathBuf>,
 
-    /// Read client properties from a file in your config folder
+    /// Read client properties from a file in your config directory
     ///
     /// ~/.config/klog/profiles/NAME.properties, for example with the servers, the login and the
     /// certificates of one cluster. -b and -X override it. KLOG_PROFILE sets a default.

@@ -431,7 +431,7 @@ impl Failure {
             }
             Failure::Produce(error) => error.code(),
             Failure::Consume(ConsumeError::Corrupt { offset, .. }) => {
-                return Some(format!("-o {} continues behind it", offset + 1));
+                return Some(format!("-o {} continues after it", offset + 1));
             }
             Failure::Consume(ConsumeError::NoOffset { .. }) => {
                 return Some("--reset earliest or --reset latest sets a start".into());

@@ -203,7 +203,7 @@ impl Drop for MoveDisplay<'_> {
             progress.finish();
             let MoveCommand { again, undo, .. } = self.command;
             message(format!(
-                "the cluster goes on moving the partitions: `{again}` waits again, `{undo}` undoes the move"
+                "the cluster keeps moving the partitions: `{again}` waits again, `{undo}` undoes the move"
             ));
         }
     }

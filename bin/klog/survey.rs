@@ -75,11 +75,11 @@ pub fn advised(unhealthy: Unhealthy) -> anyhow::Error {
     let first = node.map_or(String::new(), |node| format!("start node {} again. ", node.node));
     let hint = if unhealthy.lacks_controller {
         Some(format!(
-            "{first}If most controllers are lost for good, `klog cluster recover --data-dir DIR` goes on with one"
+            "{first}If most controllers are lost for good, `klog cluster recover --data-dir DIR` continues with one"
         ))
     } else if unhealthy.lacks_leader {
         Some(format!(
-            "{first}If the replicas with all records are lost for good, `klog cluster elect --unclean` goes on with the others"
+            "{first}If the replicas with all records are lost for good, `klog cluster elect --unclean` continues with the others"
         ))
     } else {
         node.map(hint)

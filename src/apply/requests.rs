@@ -49,8 +49,10 @@ pub async fn validate(admin: &Admin, plan: &mut Plan) -> Result<(), ApplyError> 
         match result {
             Ok(()) => plan.steps.push(step),
             Err(error) if is_denied(&error) => {
-                plan.skipped
-                    .push(format!("the step to {}: this user lacks the right", step.summary()));
+                plan.skipped.push(format!(
+                    "the step to {}: this user lacks the permission",
+                    step.summary()
+                ));
             }
             Err(error) => match problems(&step, &error) {
                 Some(problems) => plan.problems.extend(problems),

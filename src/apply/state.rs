@@ -19,7 +19,7 @@ pub type Section<T> = Result<T, Unreadable>;
 /// The reason why a part of the cluster is unknown.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 pub enum Unreadable {
-    #[error("this user lacks the right {0}")]
+    #[error("this user lacks the permission {0}")]
     Denied(&'static str),
     #[error("{}", Withheld::Absent)]
     Absent,

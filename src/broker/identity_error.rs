@@ -6,7 +6,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum IdentityError {
     #[error(
-        "{folder} has no metadata, but node {by} of cluster {cluster_id} takes this address for one of its controllers", folder = folder.display()
+        "{folder} has no metadata, but node {by} of cluster {cluster_id} lists this address as a controller", folder = folder.display()
     )]
     Called { folder: PathBuf, by: i32, cluster_id: String },
     #[error(

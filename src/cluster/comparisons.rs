@@ -142,7 +142,7 @@ impl Elected {
             tracing::warn!(
                 partition = %self.partition.id,
                 error = with_causes(error),
-                "waiting for node {broker} before leading: it may have records that this replica has lost. Start it; `klog topics alter {} -c unclean.leader.election.enable=true` goes on without it",
+                "waiting for node {broker} before leading: it may have records that this replica has lost. Start it; `klog topics alter {} -c unclean.leader.election.enable=true` continues without that node",
                 self.partition.id.topic
             );
         }

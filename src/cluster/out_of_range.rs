@@ -56,7 +56,7 @@ pub async fn reset(
         match done {
             Ok(()) => {
                 tracing::warn!(partition = %partition.id, %before, leader_start = %start, leader_end = %end,
-                    "fetch offset out of range; reset the replica, and was reset to it");
+                    "fetch offset out of range; reset the replica to the leader's log");
                 Ok(())
             }
             Err(error) => {

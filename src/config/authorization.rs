@@ -45,7 +45,7 @@ impl BrokerConfig {
         }
         if self.allow_without_acls {
             warnings.push(
-                "allow.everyone.if.no.acl.found=true: everyone may use the resources that no ACL names".into(),
+                "allow.everyone.if.no.acl.found=true: everyone may use the resources that no ACL covers".into(),
             );
         }
         for (kind, name) in self.super_users.iter().filter_map(|user| user.split_once(':')) {

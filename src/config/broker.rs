@@ -44,7 +44,7 @@ broker_config! {
     "advertised.listeners", List, "empty" " (the addresses in `listeners`)", advertised_listeners: Vec<Listener>, |v| Listener::parse_all(v)?, show |it| join(it),
         "The addresses that clients connect to, as `NAME://host:port`.";
     "allow.everyone.if.no.acl.found", Boolean, "false", allow_without_acls: bool, |v| boolean(v)?,
-        "Whether everyone may use the resources that no ACL names. Without ACLs, everyone may then do everything.";
+        "Whether everyone may use the resources that no ACL covers. Without ACLs, everyone may then do everything.";
     "authorizer.class.name", String, "empty", checks_acls: bool, |v| checks_acls(v)?, show |it| if *it { STANDARD_AUTHORIZER } else { "" },
         "`org.apache.kafka.metadata.authorizer.StandardAuthorizer` makes klog check ACLs. Without it, every client may do everything.";
     "auto.create.topics.enable", Boolean, "true", auto_create_topics: bool, |v| boolean(v)?,
@@ -198,7 +198,7 @@ broker_config! {
     "log.dirs", List, "./klog-data", log_dirs: Vec<PathBuf>, |v| dirs(v)?, show |it| it.iter().map(|dir| dir.display().to_string()).collect::<Vec<_>>().join(","),
         "The directories for partitions, separated by commas.";
     "log.flush.offset.checkpoint.interval.ms", Int, "1000", checkpoint_interval_ms: i64, |v| number(v, 0, INT)?.max(1),
-        "The time between two checkpoints of the flushed offsets, in ms. After a crash, klog checks only data behind the last checkpoint.";
+        "The time between two checkpoints of the flushed offsets, in ms. After a crash, klog checks only data after the last checkpoint.";
     "log.retention.check.interval.ms", Long, "300000" " (5 minutes)", retention_check_interval_ms: i64, |v| number(v, 1, LONG)?,
         "The time between two searches for segments that retention deletes, in ms.";
     "max.connections", Int, "10000" [Dynamic], max_connections: usize, |v| number(v, 1, INT)? as usize,
@@ -340,7 +340,7 @@ broker_config! {
     "klog.remote.secret.access.key", Password, "empty" " (AWS_SECRET_ACCESS_KEY)", remote.secret_access_key, |v| secret(v), show |it| hidden(it.as_ref()),
         "The secret of the access key for the bucket.";
     "klog.remote.url", String, "empty" " (no tiered storage)", remote.url, |v| bucket_url(v)?, show |it| it.as_ref().map_or(String::new(), ToString::to_string),
-        "The bucket for topics with `remote.storage.enable=true`, the same on all nodes: `s3://BUCKET/PREFIX`, or `file:///FOLDER`.";
+        "The bucket for topics with `remote.storage.enable=true`, the same on all nodes: `s3://BUCKET/PREFIX`, or `file:///DIR`.";
     "max.connection.creation.rate", Int, "2147483647" " (no limit)" [Dynamic], quotas.connection_rate, |v| number(v, 0, INT)?,
         "The maximum number of new connections per second. klog accepts further ones later. `listener.name.NAME.max.connection.creation.rate` is the limit of one listener.";
     "quota.window.num", Int, "11", quotas.windows, |v| number(v, 1, INT)?,

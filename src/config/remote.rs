@@ -36,7 +36,7 @@ impl BucketUrl {
         let (bucket, path) = match (text.strip_prefix("s3://"), text.strip_prefix("file:///")) {
             (Some(rest), _) => rest.split_once('/').map_or((Some(rest), ""), |(a, b)| (Some(a), b)),
             (None, Some(path)) if !path.trim_matches('/').is_empty() => (None, path),
-            _ => return Err("must look like s3://BUCKET/PREFIX or file:///FOLDER".into()),
+            _ => return Err("must look like s3://BUCKET/PREFIX or file:///DIR".into()),
         };
         let is_name = |c: char| c.is_ascii_alphanumeric() || ".-_".contains(c);
         if bucket.is_some_and(|name| name.is_empty() || !name.chars().all(is_name)) {

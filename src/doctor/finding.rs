@@ -88,7 +88,7 @@ impl Findings {
         for (subject, obstacle) in &facts.gaps {
             let (cause, command) = match obstacle {
                 Obstacle::Right { operation, resource } => (
-                    format!("this user lacks the right {operation} on {resource}"),
+                    format!("this user lacks the permission {operation} on {resource}"),
                     format!(
                         "acls create --allow {} --do {operation} --on {} --dry-run",
                         quoted(format!("User:{user}")),

@@ -116,8 +116,8 @@ pub enum OpenError {
     },
     /// `partition.metadata` names another topic.
     #[error(
-        "{file} contains topic id {found}, but the topic has {wanted}; stop klog; if the folder belongs \
-         to this topic: rm {file} (klog writes it again); otherwise move the folder away",
+        "{file} contains topic id {found}, but the topic has {wanted}; stop klog; if the directory belongs \
+         to this topic: rm {file} (klog writes it again); otherwise move the directory away",
         file = file.display()
     )]
     Foreign {

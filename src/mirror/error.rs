@@ -62,7 +62,7 @@ pub enum MirrorError {
     OpenTransactions { partitions: usize, first: Partition },
     #[error("topic {topic} is also the new name of another topic")]
     NameTaken { topic: TopicName },
-    #[error("no right to read the offsets of group {group} on the {side}")]
+    #[error("no permission to read the offsets of group {group} on the {side}")]
     OffsetsDenied { group: String, side: Side },
     #[error("the target cannot decode topic {topic} with the source's schemas")]
     Schemas { topic: TopicName, source: Box<SchemaFault> },

@@ -135,7 +135,7 @@ impl MirrorJob {
 pub enum MirrorNote {
     #[error("no topic of the source matches {pattern} yet")]
     NoMatchYet { pattern: String },
-    #[error("no right to read the configs of topic {topic} on the {side}, or no API for them")]
+    #[error("no permission to read the configs of topic {topic} on the {side}, or no API for them")]
     ConfigsDenied { topic: TopicName, side: Side },
     #[error("the source may have further topics, which this user may not describe")]
     HiddenTopics,
@@ -181,7 +181,7 @@ pub enum MirrorNote {
     /// Each of `configs` is `KEY=VALUE`.
     #[error("topic {topic} is created without {}", configs.join(", "))]
     ConfigsLeftOut { topic: TopicName, configs: Vec<String> },
-    #[error("group {group} is further in topic {topic} on the target, and stays there")]
+    #[error("group {group} is ahead in topic {topic} on the target, and stays there")]
     GroupAhead { group: String, topic: TopicName },
     #[error("cannot move group {group} on the target: {cause}")]
     GroupNotMoved { group: String, cause: GroupRefusal },
@@ -190,7 +190,7 @@ pub enum MirrorNote {
     )]
     OffsetsKept { group: String, topic: TopicName },
     #[error(
-        "the source has deleted the offset of group {group} in {}; removed {offset} from the folder",
+        "the source has deleted the offset of group {group} in {}; removed {offset} from the directory",
         named(partition)
     )]
     OffsetRemoved { group: String, partition: Partition, offset: i64 },

@@ -34,7 +34,7 @@ pub fn check_positions(
             if !job.accept_loss {
                 return Err(MirrorError::Loss(loss));
             }
-            tracing::warn!("{loss}; continuing behind them");
+            tracing::warn!("{loss}; skipping them");
             *position = extent.start;
             skipped.push(Piece { partition, batches: Vec::new(), next: extent.start });
         }

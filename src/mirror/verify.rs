@@ -147,7 +147,7 @@ async fn read_through(
     topic: &Topic,
     on_read: OnRead<'_>,
 ) -> Result<Compared, MirrorError> {
-    let detail = Some("only the folder has the topic".to_owned());
+    let detail = Some("only the directory has the topic".to_owned());
     let mut row = Compared { topic: topic.name.to_string(), detail, ..Compared::default() };
     for (partition, extent) in topic.extents() {
         let mut records = Records::new(target, topic, &partition, extent, on_read);

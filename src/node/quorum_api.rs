@@ -60,7 +60,7 @@ fn is_foreign<R: QuorumApi>(call: &Call<R>) -> bool {
     let Some(other) = call.request.cluster_id().filter(|other| other != own) else { return false };
     if let Some(suppressed) = call.node.server.log_limiter.allow() {
         let peer = call.origin.peer.ip();
-        tracing::error!(%peer, other, own, suppressed, "a node of another cluster takes this one for its controller");
+        tracing::error!(%peer, other, own, suppressed, "a node of another cluster lists this node as a controller");
     }
     true
 }

@@ -96,7 +96,7 @@ async fn sizes(admin: &Admin, brokers: &[RegisteredBroker]) -> BTreeMap<Partitio
         let dirs = match admin.describe_log_dirs_of(broker.info.id).await {
             Ok(dirs) => dirs,
             Err(error) => {
-                tracing::warn!("node {} does not tell its sizes: {error}", broker.info.id);
+                tracing::warn!("node {} does not report its sizes: {error}", broker.info.id);
                 continue;
             }
         };

@@ -76,7 +76,7 @@ impl Rebuild {
         });
         if let Some([first, second]) = segments.windows(2).find(|it| it[0].end > it[1].base) {
             let why = format!(
-                "{} has offset {} too; move the wrong one of the two out of the folder",
+                "{} has offset {} too; move the wrong one of the two out of the directory",
                 first.name, second.base
             );
             return Err(folder.damaged(&second.name, why));

@@ -218,7 +218,10 @@ impl Guarded {
         allow("--do describe --on group:readers");
         allow("--do read --on topic:open");
         let backup = self.until_allowed("mirror --from eve --to ./backup open --groups");
-        assert!(backup.stderr.contains("no right to read the configs of topic open"), "{backup:?}");
+        assert!(
+            backup.stderr.contains("no permission to read the configs of topic open"),
+            "{backup:?}"
+        );
         let all = klog_in(&self.home, "mirror --from eve --to ./backup --format json", "").text();
         assert_eq!(json_lines(&all).len(), 1, "eve may not see the other topic: {all}");
 
@@ -232,7 +235,7 @@ impl Guarded {
         allow("--do create,read,write --on topic:__klog_mirror-back --on topic:open");
         allow("--do write --on transactional-id:klog-mirror-back");
         self.until_allowed(restore.trim_end_matches("--groups"));
-        assert_fails(klog_in(&self.home, restore, ""), &["group readers: no right"]);
+        assert_fails(klog_in(&self.home, restore, ""), &["group readers: no permission"]);
         allow("--do read --on group:readers");
         self.until_allowed(restore);
         assert_eq!(self.admin("consume open -e", ""), "a\nb\nc\n");

@@ -28,7 +28,7 @@ const WIDTH: usize = 80;
 /// Examine a cluster or a connection, and explain what is wrong
 ///
 /// Each finding has a severity, a cause and a command. klog changes nothing. A check that needs a
-/// missing right becomes a note. Each answer may take 5s, unless --timeout sets another limit.
+/// missing permission becomes a note. Each answer may take 5s, unless --timeout sets another limit.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "The exit code is 1 after a finding of severity error.
 JSON has a line per finding: {\"severity\",\"check\",\"problem\",\"cause\",\"command\"}.

@@ -14,7 +14,7 @@ use crate::values;
 /// Print topics, ACLs, quotas and configs as a file for `apply`
 ///
 /// The output is sorted and has no secrets, so it suits version control. It has the configs that
-/// are set, not the defaults. klog names on stderr what a missing right hides.
+/// are set, not the defaults. klog lists on stderr what a missing permission hides.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog export > cluster.yaml

@@ -20,7 +20,7 @@ use crate::logging::LogArgs;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
 use crate::{admin_args, profile, values};
 
-/// List, create and show the profiles that --profile names
+/// List, create and show the profiles that --profile selects
 ///
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
 /// `klog doctor --profile NAME` tries one.

@@ -69,7 +69,7 @@ pub struct RegistryOnlyArgs {
     #[arg(long, value_name = "FILE", display_order = 802)]
     command_config: Option<PathBuf>,
 
-    /// Read client properties from a file in your config folder
+    /// Read client properties from a file in your config directory
     ///
     /// ~/.config/klog/profiles/NAME.properties. KLOG_PROFILE sets a default.
     #[arg(long, env = "KLOG_PROFILE", hide_env = true, value_name = "NAME", value_parser = values::file_stem, display_order = 802)]

@@ -72,14 +72,14 @@ impl Walk<'_> {
     fn find(&self, name: &str) -> anyhow::Result<PathBuf> {
         let Some(path) = self.folders.iter().map(|it| it.join(name)).find(|it| it.is_file()) else {
             return Err(advise(
-                anyhow!("no folder of -I has {name:?}"),
-                "add its root folder with -I DIR",
+                anyhow!("no directory of -I has {name:?}"),
+                "add its root directory with -I DIR",
             ));
         };
         let path = path.canonicalize()?;
         ensure!(
             self.folders.iter().any(|it| path.starts_with(it)),
-            "{name:?} leads out of the folders of -I"
+            "{name:?} leads out of the directories of -I"
         );
         Ok(path)
     }

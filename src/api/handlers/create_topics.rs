@@ -253,7 +253,7 @@ fn take_forbidden(request: &mut CreateTopicsRequest, access: &Access) -> Vec<Cre
         error_message: Some(match error_code == CREATE_TOPIC.error().to_wire() {
             true => "Authorization failed.".into(),
             false if error_code == RESTORE_TOPIC.error().to_wire() => {
-                "a restore needs the right to alter the cluster".into()
+                "a restore needs permission to alter the cluster".into()
             }
             false => "the request names this topic twice".into(),
         }),

@@ -200,7 +200,7 @@ fn write_dirs(writer: &mut MetricsWriter<'_>, node: &Node, by_dir: &[LogTotals])
     )?;
     writer.histograms(
         "klog_fsync_duration_seconds",
-        "Time of a single sync: fdatasync of a segment, fsync of a folder, syncfs of a log directory",
+        "Time of a single sync: fdatasync of a segment, fsync of a directory, syncfs of a log directory",
         named.iter().map(|(name, dir)| ([("dir", name.as_str())], dir.metrics().syncs.get())),
     )
 }

@@ -105,7 +105,7 @@ pub enum RepairError {
     #[error("{path} is not named like a partition, for example orders-0", path = .0.display())]
     NoName(PathBuf),
     /// The file system cannot swap two folders atomically (`RENAME_EXCHANGE`).
-    #[error("the file system of {folder} cannot swap two folders atomically", folder = .0.display())]
+    #[error("the file system of {folder} cannot swap two directories atomically", folder = .0.display())]
     NoExchange(PathBuf),
     /// The repaired copy has findings. Nothing was changed.
     #[error("nothing was changed, because the repaired copy in {folder} has errors: {file}: {detail}", folder = folder.display(), file = first.file.display(), detail = first.detail)]

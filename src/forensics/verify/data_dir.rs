@@ -20,7 +20,7 @@ use klog_os::{Disk, Entry, OpenMode};
 /// Folders without a partition that do not stop Kafka from starting.
 const ALLOWED_FOLDERS: [&str; 2] = ["lost+found", "remote-log-index-cache"];
 
-pub const MISSING_PARTITION: &str = "the metadata log assigns this partition here, but its folder is missing; a broker would create it empty";
+pub const MISSING_PARTITION: &str = "the metadata log assigns this partition here, but its directory is missing; a broker would create it empty";
 
 /// The files of a data directory that concern all partitions.
 #[derive(Debug, Default)]
@@ -230,7 +230,7 @@ impl DataDir {
             && !renamed
             && !ALLOWED_FOLDERS.contains(&name)
         {
-            let detail = "not a partition; Kafka does not start with such a folder".to_owned();
+            let detail = "not a partition; Kafka does not start with such a directory".to_owned();
             let fix = format!("mv {} {}", quoted(&path), quoted(parent(&self.folder)));
             let (kind, position, offset) = (FindingKind::StrayFile, None, None);
             findings.push(Finding { file: path, kind, position, offset, detail, fix });

@@ -16,7 +16,7 @@ use crate::topic::{Group, Groups, Partition, Topic, has_offset};
 /// The reason why the target does not accept the offsets of a group.
 #[derive(Debug, thiserror::Error)]
 pub enum GroupRefusal {
-    #[error("no right to read as this group")]
+    #[error("no permission to read as this group")]
     Denied,
     #[error("it has members")]
     HasMembers,

@@ -103,7 +103,7 @@ impl Member {
         })?;
         if memory.is_copy() && loaded.voters.latest().len() > 1 {
             tracing::warn!(
-                "{} is a copy, and may lack metadata: this node votes only once it has heard all other controllers. If the directory was only moved, stop the node, and run `klog cluster recover --moved --data-dir {}`. If some controllers are lost for good, `klog cluster recover` goes on with one",
+                "{} is a copy, and may lack metadata: this node votes only once it has heard from all other controllers. If the directory was only moved, stop the node, and run `klog cluster recover --moved --data-dir {}`. If some controllers are lost for good, `klog cluster recover` continues with one",
                 dir.folder().display(),
                 quoted(dir.folder())
             );
@@ -297,7 +297,7 @@ fn fit_voters(
         if named.iter().any(|id| known.find(*id).is_none()) {
             let known: Vec<i32> = known.iter().map(|voter| voter.id).collect();
             tracing::warn!(
-                "controller.quorum.voters names {named:?}, but the voters are {known:?}: `klog cluster quorum add NODE` adds one"
+                "controller.quorum.voters lists {named:?}, but the voters are {known:?}: `klog cluster quorum add NODE` adds one"
             );
         }
         return Ok(());

@@ -14,7 +14,7 @@ const MAX_SUBJECT_BYTES: usize = 1000;
 /// The JSON of a request becomes a tree, which takes up to a hundred times its bytes.
 const MAX_BODY_VALUES: usize = 50_000;
 pub(super) const HIDDEN_DETAILS: &str =
-    "the details need the right Describe on all referenced subjects";
+    "the details need the permission Describe on all referenced subjects";
 
 /// The resource of an ACL for the registry. Kafka's ACLs know no subjects, so topics stand for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

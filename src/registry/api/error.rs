@@ -11,7 +11,7 @@ pub enum ApiError {
     BadRequest(String),
     #[error("{0}")]
     Unauthorized(String),
-    #[error("the client lacks the right {right} on {resource}")]
+    #[error("the client lacks the permission {right} on {resource}")]
     Forbidden { right: String, resource: String },
     #[error("HTTP 404 Not Found")]
     NoSuchPath,

@@ -93,7 +93,7 @@ fn unless_absent<T>(root: &Path, work: impl Fn() -> io::Result<T>) -> io::Result
 }
 
 fn require(root: &Path) -> io::Result<()> {
-    let missing = || io::Error::other(format!("the folder {} does not exist", root.display()));
+    let missing = || io::Error::other(format!("the directory {} does not exist", root.display()));
     root.is_dir().then_some(()).ok_or_else(missing)
 }
 
@@ -173,7 +173,7 @@ fn lock(folder: &Path) -> io::Result<File> {
             Ok(()) => return Ok(file),
             Err(TryLockError::Error(error)) => return Err(error),
             Err(TryLockError::WouldBlock) if Instant::now() >= deadline => {
-                return Err(io::Error::other("another process holds the folder's lock"));
+                return Err(io::Error::other("another process holds the directory's lock"));
             }
             Err(TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(2)),
         }

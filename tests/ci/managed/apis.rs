@@ -124,12 +124,15 @@ fn commands_show_what_can_be_known_and_no_false_fault() {
                     said.code == 1
                         && has(if is_denied { "AUTHORIZATION" } else { "does not offer" })
                 }
-                false if command == "export" && has("lacks the right") => {
+                false if command == "export" && has("lacks the permission") => {
                     said.code == 1 && said.stdout.contains(shown)
                 }
                 false => said.code <= usual && said.stdout.contains(shown),
             };
-            if !is_right || FALSE_FAULTS.into_iter().any(has) || (!is_denied && has("the right")) {
+            if !is_right
+                || FALSE_FAULTS.into_iter().any(has)
+                || (!is_denied && has("the permission"))
+            {
                 wrong.push(format!("{command}, {case}: {said:?}"));
             }
         }

@@ -105,7 +105,7 @@ fn file_with_other_voters_is_refused() {
     nodes.start_voter(1);
     let said = nodes.refusal(1);
     assert!(
-        said.contains("controllers [1], but controller.quorum.voters names [1, 2, 3]"),
+        said.contains("controllers [1], but controller.quorum.voters lists [1, 2, 3]"),
         "{said}"
     );
     // The way out that it names.
@@ -126,7 +126,7 @@ fn file_without_the_voters_is_refused() {
         format!("{} --set controller.quorum.bootstrap.servers={servers}", nodes.as_kafka(1));
     nodes.start(1, &options);
     assert!(
-        nodes.refusal(1).contains("controllers [1, 2, 3], but controller.quorum.voters names []")
+        nodes.refusal(1).contains("controllers [1, 2, 3], but controller.quorum.voters lists []")
     );
     // A node that is no voter stays an observer.
     for _ in 0..2 {
@@ -179,7 +179,7 @@ fn broker_keeps_its_partitions_from_controllers_that_lost_theirs() {
 
     nodes.wipe(1);
     nodes.start(1, &controller);
-    assert!(nodes.refusal(1).contains("takes this address for one of its controllers"));
+    assert!(nodes.refusal(1).contains("lists this address as a controller"));
 
     nodes.kill(2);
     fs::rename(young, nodes.dir(1)).unwrap();

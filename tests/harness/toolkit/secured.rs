@@ -166,7 +166,7 @@ impl SecuredNode {
             User::at(self.broker.address()).with(&format!("--command-config {}", self.path("eve")));
         let findings = eve.until_found(&["not-checked"]);
         assert!(
-            findings.iter().all(|it| it["cause"].to_string().contains("lacks the right")),
+            findings.iter().all(|it| it["cause"].to_string().contains("lacks the permission")),
             "{findings:?}"
         );
         User::paste(&findings);
@@ -183,7 +183,7 @@ impl SecuredNode {
         eve.feed("apply --yes", more).has(1, &["skipped the ACLs", "create topic hers"]);
 
         let topics = eve.run("top --once --timeout 60s --interval 100ms --format json");
-        topics.has(0, &["need the right describe on cluster"]);
+        topics.has(0, &["need the permission describe on cluster"]);
         let last = topics.json()[0]["last_timestamp"].as_i64().expect("the topic has records");
         let wanted = json!({
             "topic": "fine", "partitions": 1, "records_per_second": 0, "bytes_per_second": null,

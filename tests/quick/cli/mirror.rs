@@ -148,6 +148,6 @@ fn group_that_is_further_on_the_target_stays_there() {
     let line = format!("mirror --from {source} --to {target} --groups");
     klog(&line).output();
     target.commit("billing", "orders", &[3]);
-    assert!(klog(&line).stderr.contains("group billing is further"));
+    assert!(klog(&line).stderr.contains("group billing is ahead"));
     assert_eq!(target.committed("billing", "orders")[&0], 3);
 }

@@ -84,7 +84,7 @@ fn deleted_group_leaves_a_folder_and_fails_a_comparison() {
     it.source.run("groups delete billing --yes", "");
     it.mirror("source ./backup").output();
     it.assert_differs("source ./backup --groups", "an offset of group billing");
-    it.assert_notes("source ./backup --groups", "removed 1 from the folder");
+    it.assert_notes("source ./backup --groups", "removed 1 from the directory");
     it.mirror("source ./backup --groups --verify").output();
     it.assert_notes("source target --groups", "stay on the target");
     it.assert_differs("source target --groups", "an offset of group billing");
@@ -132,12 +132,12 @@ fn comparison_needs_topics_and_reads_the_whole_folder() {
     let it = Sides::start();
     it.mirror("source ./backup").output();
     assert_fails(it.mirror("source ./backup --verify"), &["no selected topic"]);
-    assert_fails(it.mirror("./backup ./backup/. --verify"), &["the same folder"]);
+    assert_fails(it.mirror("./backup ./backup/. --verify"), &["the same directory"]);
     it.source.run("topics create kept gone", "");
     it.source.run("produce gone", "a\n");
     it.mirror("source ./backup").output();
     it.source.run("topics delete gone --yes", "");
-    assert!(it.mirror("source ./backup --verify").text().contains("only the folder has"));
+    assert!(it.mirror("source ./backup --verify").text().contains("only the directory has"));
     let segment = it.home.path().join(format!("backup/gone-0/{:020}.log", 0));
     let mut bytes = fs::read(&segment).expect("the segment");
     *bytes.last_mut().expect("a batch") ^= 1;
@@ -234,7 +234,7 @@ fn hidden_configs_cost_no_replica_and_excuse_no_loss() {
     it.assert_notes(&format!("source {large}"), "topic sales gets 3");
     assert!(large.run("topics list --format json", "").contains(r#""replication_factor":3"#));
     let within = format!("{large} {large} --rename sales=sales2");
-    it.assert_notes(&within, "no right to read the configs");
+    it.assert_notes(&within, "no permission to read the configs");
     large.run("topics trim sales2 --before latest --yes", "");
     it.assert_differs(&within, "the target has deleted offset 0");
 }

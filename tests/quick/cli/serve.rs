@@ -249,7 +249,7 @@ fn clients_leave_no_line_in_the_log() {
     let log = fs::read_to_string(&log).expect("it can be read");
     let lines: Vec<&str> = log.lines().collect();
     let expected = [
-        "serves node 1 with 0 topics in ",
+        "started node 1 with 0 topics in ",
         "created topic",
         "stopping",
         "stopped node 1 with 1 topic in ",

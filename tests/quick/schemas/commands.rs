@@ -148,5 +148,5 @@ fn tree_of_protobuf_files_is_registered_in_a_context() {
     write("proto/leg.proto", r#"import "leg.proto";"#);
     node.refused(&command("register"), 1, &["imports itself"]);
     node.shell("ln -sf ../trip.proto proto/leg.proto");
-    node.refused(&command("register"), 1, &["leads out of the folders"]);
+    node.refused(&command("register"), 1, &["leads out of the directories"]);
 }

@@ -6,7 +6,7 @@ use crate::connect::explain;
 use crate::exit::{advise, usage};
 use crate::output::Outcome;
 
-/// Allow or deny a principal to use resources
+/// Allow or deny a principal's access to resources
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog acls create --allow User:alice --do read --on topic:orders --on 'group:billing-*'

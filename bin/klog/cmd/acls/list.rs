@@ -18,7 +18,7 @@ pub struct Args {
     /// Only ACLs of this principal, such as User:alice
     #[arg(long = "for", value_name = "PRINCIPAL", value_parser = principal)]
     of: Option<Principal>,
-    /// Only ACLs that decide about this resource, also those for a prefix or for all
+    /// Only ACLs that apply to this resource, also those for a prefix or for all
     #[arg(long, value_name = "RESOURCE", value_parser = target)]
     on: Option<Target>,
     #[command(flatten)]

@@ -27,8 +27,8 @@ pub struct RuleArgs {
     /// The operations, separated by commas: read, write, create, describe, all, …
     ///
     /// Also delete, alter, cluster-action, describe-configs, alter-configs, idempotent-write,
-    /// create-tokens, describe-tokens and two-phase-commit. To read, write, delete or alter
-    /// includes to describe.
+    /// create-tokens, describe-tokens and two-phase-commit. Read, write, delete and alter imply
+    /// describe.
     #[arg(long = "do", value_name = "OPERATION", value_delimiter = ',', value_parser = operation)]
     pub operations: Vec<Operation>,
     /// The resource: topic:NAME, topic:PREFIX*, group:…, transactional-id:… or cluster

@@ -46,7 +46,7 @@ Examples:
   klog apply cluster.yaml
   klog apply teams/*.yaml --prune --dry-run")]
 pub struct Args {
-    /// Files in YAML or JSON, or folders with such files; - is stdin [default: stdin]
+    /// Files in YAML or JSON, or directories with such files; - is stdin [default: stdin]
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Also delete the topics, configs, ACLs and quotas that the files lack
@@ -176,8 +176,9 @@ async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow
     if plan.skipped.is_empty() {
         return Ok(());
     }
-    let error = anyhow::anyhow!("skipped {} for missing rights", count(plan.skipped.len(), "item"));
-    Err(advise(error, "`klog acls create` grants rights"))
+    let error =
+        anyhow::anyhow!("skipped {} for missing permissions", count(plan.skipped.len(), "item"));
+    Err(advise(error, "`klog acls create` grants permissions"))
 }
 
 async fn execute(

@@ -50,7 +50,7 @@ pub async fn run(common: &Common, node: i32, wait: Option<Duration>) -> anyhow::
         tokio::time::sleep(POLL).await;
     };
     if found.is_empty() {
-        note(format!("node {node} can stop: the quorum and all partitions go on without it"));
+        note(format!("node {node} can stop: the quorum and all partitions continue without it"));
         return Ok(());
     }
     let mut rows = Rows::new(common.format);

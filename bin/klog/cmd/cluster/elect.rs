@@ -24,9 +24,9 @@ pub struct Args {
     topic: Option<Selected>,
     /// Give each partition without a leader to the running replica with the most records
     ///
-    /// Records that only stopped replicas have are lost. If those return, klog's brokers keep the records
-    /// in a folder that ends with -stray. If all running replicas have lost their disks, the partition
-    /// begins empty.
+    /// Records that only stopped replicas have are lost. If those return, klog's brokers keep the
+    /// records in a directory that ends with -stray. If all running replicas have lost their disks,
+    /// the partition begins empty.
     #[arg(long)]
     unclean: bool,
     #[command(flatten)]
@@ -167,7 +167,9 @@ async fn longest(
     {
         match admin.end_of_replica(*broker, topic, *number).await {
             Ok(end) => ends.push((*broker, end)),
-            Err(error) => tracing::warn!("node {broker} does not tell its end: {error}"),
+            Err(error) => {
+                tracing::warn!("node {broker} does not report its log end offset: {error}")
+            }
         }
     }
     // A running broker whose replica is offline has lost it, and begins an empty one.

@@ -93,7 +93,7 @@ async fn features(admin: &Admin) -> anyhow::Result<BTreeMap<String, Feature>> {
     }
     // The broker with the newest metadata knows the present levels.
     let newest = of_brokers.iter().max_by_key(|features| features.epoch);
-    let newest = newest.context("no broker tells its features")?;
+    let newest = newest.context("no broker reports its features")?;
     let finalized: BTreeMap<&str, i16> =
         newest.finalized.iter().map(|(name, level)| (name.as_str(), *level)).collect();
     let mut out: BTreeMap<String, Feature> = BTreeMap::new();

@@ -41,7 +41,7 @@ pub struct Args {
     /// restored nodes join it.
     #[arg(long)]
     as_copy: bool,
-    /// Say that this copied directory is the only one, and has not lost anything
+    /// Confirm that this copied directory is the only one, and has not lost anything
     ///
     /// The controller then votes without waiting for all others. Never use this for a backup.
     #[arg(long, conflicts_with = "as_copy")]

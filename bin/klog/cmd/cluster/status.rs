@@ -15,8 +15,9 @@ use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
 use crate::survey::advised;
 
-pub const HELP: &str = "JSON and plain output have a line for the cluster, for each node and for each partition with a problem.
-The field `kind` tells them apart.
+pub const HELP: &str =
+    "JSON and plain output have a line for the cluster, for each node and for each partition with a
+problem. The field `kind` tells them apart.
 
 Examples:
   klog cluster

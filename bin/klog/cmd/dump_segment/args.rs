@@ -25,20 +25,20 @@ use crate::values::{self, Span, TimeSpec};
     after_long_help = "Tables show local time with its zone; JSON has milliseconds since 1970. Sizes are in bytes.
 
 Examples:
-  klog dump-segment klog-data/                                        topics, partitions, groups, damage
-  klog dump-segment klog-data/orders-0/                               the batches of a partition
-  klog dump-segment --verify --deep klog-data/                        all damage, with repair commands
-  klog dump-segment --records --times -2h.. orders-0/ --format json   the records of the last two hours
+  klog dump-segment klog-data/                         topics, partitions, groups, damage
+  klog dump-segment klog-data/orders-0/                the batches of a partition
+  klog dump-segment --verify --deep klog-data/         all damage, with repair commands
+  klog dump-segment --records --times -2h.. orders-0/  the records of the last two hours
   klog dump-segment --records --format json dead-disk/orders-0/ | klog produce orders --input json"
 )]
 pub struct Args {
-    /// Data directories, partition folders, single files, or s3://BUCKET/PREFIX
+    /// Data directories, partition directories, single files, or s3://BUCKET/PREFIX
     ///
     /// Accepts every file in a Kafka data directory: .log, .index, .timeindex, .txnindex,
-    /// .snapshot, checkpoints and others. The folder TOPIC-N is partition N of a topic.
+    /// .snapshot, checkpoints and others. The directory TOPIC-N is partition N of a topic.
     ///
-    /// s3://… and file:///… name the bucket of tiered storage, or the folder of a cluster, a topic
-    /// or a partition in it.
+    /// s3://… and file:///… name the bucket of tiered storage, or the directory of a cluster, a
+    /// topic or a partition in it.
     #[arg(required = true, value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
@@ -200,7 +200,7 @@ impl Filters {
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "With --repair")]
 pub struct RepairOptions {
-    /// Write clean copies of the partitions into this folder
+    /// Write clean copies of the partitions into this directory
     #[arg(long, value_name = "DIR", requires = "repair", conflicts_with = "in_place")]
     pub to: Option<PathBuf>,
 

@@ -104,7 +104,7 @@ pub fn urls(args: &Args) -> anyhow::Result<Option<Vec<BucketUrl>>> {
     let texts = Vec::from_iter(texts.filter(|text| BucketUrl::is_meant(text)));
     if texts.is_empty() && args.strays {
         return Err(usage(
-            "--strays needs a bucket; on a disk, give the folder that ends with -stray",
+            "--strays needs a bucket; on a disk, give the directory that ends with -stray",
         ));
     }
     if texts.is_empty() {

@@ -90,11 +90,13 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
 fn hinted(error: RepairError, path: &Path) -> anyhow::Error {
     let hint = match &error {
         RepairError::InUse { .. } => "stop the broker first".to_owned(),
-        RepairError::Exists(path) => format!("choose another folder, or remove {}", path.display()),
+        RepairError::Exists(path) => {
+            format!("choose another directory, or remove {}", path.display())
+        }
         RepairError::NoExchange(_) => {
             format!("klog dump-segment --repair --to DIR {}", path.display())
         }
-        RepairError::NoLog(_) => "give a partition's folder or a data directory".to_owned(),
+        RepairError::NoLog(_) => "give a partition's directory or a data directory".to_owned(),
         RepairError::NoName(_) => "rename it to TOPIC-N".to_owned(),
         _ => return error.into(),
     };

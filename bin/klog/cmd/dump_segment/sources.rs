@@ -31,7 +31,7 @@ pub fn place(disk: &dyn Disk, path: &Path) -> anyhow::Result<LogPath> {
     match found {
         LogPath::NoLog { path } => {
             Err(anyhow!("{} contains no partitions and no log files", path.display()))
-                .hint("give a data directory (log.dirs), a partition's folder or a log file")
+                .hint("give a data directory (log.dirs), a partition's directory or a log file")
         }
         found => Ok(found),
     }

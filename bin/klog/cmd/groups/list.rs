@@ -21,7 +21,7 @@ pub struct Args {
     /// Only groups in these states, separated by commas
     ///
     /// Classic groups: PreparingRebalance, CompletingRebalance. Consumer groups: Assigning,
-    /// Reconciling. Both: Empty, Stable, Dead.
+    /// Reconciling. Streams groups: also NotReady. All: Empty, Stable, Dead.
     #[arg(long, value_name = "S[,…]", value_delimiter = ',', value_parser = state)]
     state: Vec<GroupState>,
     /// Only groups of these types, separated by commas

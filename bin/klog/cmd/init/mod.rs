@@ -21,9 +21,9 @@ use crate::{profile, values};
 
 /// Write the files of a secured cluster
 ///
-/// Writes a CA, a folder for each node with its certificate and its klog.yaml, and a profile with
-/// the password of the first administrator. Clients log in over TLS and need ACLs; nodes show each
-/// other their certificates. klog overwrites no file, except for certificates with --renew.
+/// Writes a CA, a directory for each node with its certificate and its klog.yaml, and a profile
+/// with the password of the first administrator. Clients log in over TLS and need ACLs; nodes show
+/// each other their certificates. klog overwrites no file, except for certificates with --renew.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog init --peers node1,node2,node3 --to prod
@@ -44,19 +44,19 @@ pub struct Args {
     )]
     peers: Vec<String>,
 
-    /// A new or empty folder for the files; with --add or --renew, the cluster's folder
+    /// A new or empty directory for the files; with --add or --renew, the cluster's directory
     #[arg(long, value_name = "DIR")]
     to: PathBuf,
 
-    /// Name of the administrator's profile [default: the name of the folder]
+    /// Name of the administrator's profile [default: the name of the directory]
     #[arg(long, value_name = "NAME", value_parser = values::file_stem, conflicts_with = "renew")]
     name: Option<String>,
 
-    /// Only replace the certificates of the nodes, with the CA in the folder
+    /// Only replace the certificates of the nodes, with the CA in the directory
     #[arg(long)]
     renew: bool,
 
-    /// Add a node to the cluster in the folder
+    /// Add a node to the cluster in the directory
     #[arg(long, value_name = "HOST[:PORT]", value_parser = peer, conflicts_with_all = ["peers", "renew", "name"])]
     add: Option<String>,
 
@@ -127,7 +127,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
 /// The files of a new cluster, and the lines that say how to start it.
 fn cluster(args: &Args, nodes: &[Node]) -> anyhow::Result<(Vec<NewFile>, Vec<String>)> {
     require_empty(&args.to)?;
-    let absolute = std::path::absolute(&args.to).context("cannot find the current folder")?;
+    let absolute = std::path::absolute(&args.to).context("cannot find the current directory")?;
     let (name, profile_file) = new_profile(args, &absolute)?;
     let (layout, authority) = (Layout::of(nodes, &absolute)?, Authority::generate()?);
     let (ca, password) = (authority.certificate()?, texts::password()?);
@@ -184,7 +184,7 @@ fn addition(
     let password = texts::password_in(&read(&first)?);
     let password =
         password.with_context(|| format!("{} has no password for admin", first.display()))?;
-    let absolute = std::path::absolute(&args.to).context("cannot find the current folder")?;
+    let absolute = std::path::absolute(&args.to).context("cannot find the current directory")?;
     let layout = Layout::of(nodes, &absolute)?;
     // A node that is not among the controllers of its file founds no cluster.
     let config = texts::config(new, &nodes[..nodes.len() - 1], &layout, &password);
@@ -206,7 +206,7 @@ fn addition(
 
 fn read(path: &Path) -> anyhow::Result<String> {
     let text = fs::read(path).with_context(|| format!("cannot read {}", path.display()));
-    let text = text.hint("--add and --renew need the folder that `klog init` has written")?;
+    let text = text.hint("--add and --renew need the directory that `klog init` has written")?;
     let text = klog_base::decode_text(&text).map(|text| text.into_owned());
     text.with_context(|| format!("cannot read {}", path.display()))
 }
@@ -253,7 +253,7 @@ fn require_empty(folder: &Path) -> anyhow::Result<()> {
     match fs::read_dir(folder).map(|mut entries| entries.next().is_none()) {
         Ok(true) => Ok(()),
         Ok(false) => Err(anyhow!("{} is not empty", folder.display()))
-            .hint("name a new folder; --add and --renew change the folder of a cluster"),
+            .hint("choose a new directory; --add and --renew change the directory of a cluster"),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error).with_context(|| format!("cannot read {}", folder.display())),
     }
@@ -263,7 +263,7 @@ fn require_empty(folder: &Path) -> anyhow::Result<()> {
 fn new_profile(args: &Args, folder: &Path) -> anyhow::Result<(String, PathBuf)> {
     let of_folder = || values::file_stem(folder.file_name()?.to_str()?).ok();
     let name = args.name.clone().or_else(of_folder);
-    let name = name.ok_or_else(|| usage("the name of the folder is no name for a profile"));
+    let name = name.ok_or_else(|| usage("the name of the directory is not a valid profile name"));
     let name = name.hint("--name NAME sets one")?;
     let profiles = profile::folder();
     let profiles =

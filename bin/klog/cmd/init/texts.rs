@@ -100,7 +100,7 @@ impl Layout {
         match folder.to_str().filter(|path| !path.contains(',') && !path.contains("${")) {
             Some(path) => Ok(Layout::InPlace(path.trim_end_matches('/').to_owned())),
             None => {
-                Err(anyhow!("a configuration file cannot name the folder {}", folder.display()))
+                Err(anyhow!("a configuration file cannot name the directory {}", folder.display()))
                     .hint("choose a path without commas and dollar signs")
             }
         }

@@ -144,18 +144,18 @@ fn schema_hint(fault: &SchemaFault, topic: &str) -> Option<String> {
 fn folder_hint(error: &FolderError) -> Option<String> {
     use FolderError as E;
     Some(match error {
-        E::NoManifest { .. } => "name a folder that `klog mirror` has written".into(),
-        E::NotEmpty { .. } => "name a new or empty folder".into(),
+        E::NoManifest { .. } => "choose a directory that `klog mirror` has written".into(),
+        E::NotEmpty { .. } => "choose a new or empty directory".into(),
         E::Locked { .. } => "stop it first".into(),
-        E::OtherCluster { .. } => "give each cluster a folder of its own".into(),
+        E::OtherCluster { .. } => "give each cluster a directory of its own".into(),
         E::SourceRecreated { topic } => format!(
-            "{EARLIER_TOPIC}; copy the new one to another folder, and --exclude {topic} here"
+            "{EARLIER_TOPIC}; copy the new one to another directory, and --exclude {topic} here"
         ),
         E::InvalidManifest { .. } => {
-            "`klog dump-segment --records` still reads the segments of the folder".into()
+            "`klog dump-segment --records` still reads the segments of the directory".into()
         }
         E::ShortSegment { .. } => {
-            "the folder is incomplete; a restore with --accept-loss copies the intact batches"
+            "the directory is incomplete; a restore with --accept-loss copies the intact batches"
                 .into()
         }
         E::UnreadableSegment { .. } => {

@@ -23,15 +23,15 @@ use crate::values::{self, TimeSpec};
 
 const RETRY_LIMIT: Duration = Duration::from_secs(30);
 
-/// Copy topics and groups between clusters and folders
+/// Copy topics and groups between clusters and directories
 ///
 /// Creates missing topics with their configs, and copies each committed record once and in order,
 /// with its partition, key, headers and timestamp. After any interruption, the same command
 /// continues where the copy ended.
 ///
-/// A side is a profile (prod), a list of servers (HOST:PORT,…) or a folder (./backup). A cluster
+/// A side is a profile (prod), a list of servers (HOST:PORT,…) or a directory (./backup). A cluster
 /// with TLS or a login needs a profile or a file of properties. klog copies the schemas of the
-/// records with their ids, into a folder or to a target with the property schema.registry.url.
+/// records with their ids, into a directory or to a target with the property schema.registry.url.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog mirror --from old:9092 --to new:9092 'orders.*' --groups --follow
@@ -67,15 +67,15 @@ pub struct Args {
     #[arg(long, value_name = "TIME", value_parser = values::when, allow_hyphen_values = true, conflicts_with = "follow")]
     until: Option<TimeSpec>,
 
-    /// Copy at most so many bytes per second, on average: 10MB, 64MiB
+    /// Limit the copy to this average rate, in bytes per second: 10MB, 64MiB
     #[arg(long, value_name = "SIZE", value_parser = values::rate, conflicts_with = "verify")]
     rate: Option<u64>,
 
-    /// The profile, servers or folder to read
+    /// The profile, servers or directory to read
     #[arg(long, value_name = "SIDE", value_parser = sides::parse, required_unless_present = "from_config")]
     from: Option<Location>,
 
-    /// The profile, servers or folder to write
+    /// The profile, servers or directory to write
     #[arg(long, value_name = "SIDE", value_parser = sides::parse, required_unless_present = "to_config")]
     to: Option<Location>,
 

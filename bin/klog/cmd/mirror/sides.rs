@@ -29,7 +29,8 @@ pub enum Location {
 /// A folder has a slash, and servers have a port.
 pub fn parse(text: &str) -> Result<Location, String> {
     if ["s3://", "gs://", "file://"].iter().any(|scheme| text.starts_with(scheme)) {
-        Err("a side is no bucket; mirror to a folder such as ./backup, and upload it".to_owned())
+        Err("a side cannot be a bucket; mirror to a directory such as ./backup, and upload it"
+            .to_owned())
     } else if text.contains("://") || (text.contains(':') && !text.contains('/')) {
         values::servers(text).map(Location::Servers)
     } else if text.contains('/') || text == "." || text == ".." {
@@ -78,12 +79,12 @@ impl SideArgs<'_> {
 /// If a profile is not valid, or a cluster does not answer.
 pub async fn connect(args: &Args) -> anyhow::Result<(Place, Place, Registries)> {
     if let (Some(Location::Folder(_)), Some(_)) = (&args.to, &args.name) {
-        return Err(usage("--name is for a target cluster, and the target is a folder"));
+        return Err(usage("--name is for a target cluster, and the target is a directory"));
     }
     if let (Some(Location::Folder(from)), Some(Location::Folder(to))) = (&args.from, &args.to)
         && from.canonicalize().is_ok_and(|from| to.canonicalize().is_ok_and(|to| from == to))
     {
-        return Err(usage("source and target are the same folder"));
+        return Err(usage("source and target are the same directory"));
     }
     loop {
         match reach_both(args).await {
@@ -119,7 +120,7 @@ async fn reach(args: &Args, side: Side) -> anyhow::Result<(Place, Option<Registr
         }
         Some(Location::Profile(name)) => {
             profile::file(name).hint(format!(
-                "a folder is written ./{name}, a server {name}:9092; `klog profiles` lists profiles"
+                "a directory is written ./{name}, a server {name}:9092; `klog profiles` lists profiles"
             ))?;
             client.profile = Some(name.clone());
         }

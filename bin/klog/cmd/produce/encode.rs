@@ -19,8 +19,8 @@ use crate::schemas::{FileOrSubject, NamedSource, SchemaFile, explain, no_registr
 pub struct EncodeArgs {
     /// Encode each value from JSON with a schema
     ///
-    /// SOURCE is SUBJECT[:VERSION] in the registry, or an .avsc, .proto or .json file. If a registry
-    /// is named, klog registers the file unless the subject has it, and writes Confluent's framing.
+    /// SOURCE is SUBJECT[:VERSION] in the registry, or an .avsc, .proto or .json file. With a
+    /// registry, klog registers the file unless the subject has it, and writes Confluent's framing.
     /// Without a registry, the records have no framing. The input is what `klog consume --decode`
     /// prints. Without :VERSION, a line of --input json keeps the version that it names.
     #[arg(long, value_name = "SOURCE", value_parser = FileOrSubject::parse)]

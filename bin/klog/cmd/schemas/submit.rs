@@ -72,7 +72,7 @@ struct FileArgs {
     /// :VERSION. May be repeated.
     #[arg(long, value_name = "NAME=SUBJECT", value_parser = NamedSource::parse_subject)]
     reference: Vec<NamedSource>,
-    /// Find the imports of a Protobuf file in this folder
+    /// Find the imports of a Protobuf file in this directory
     ///
     /// The subject of an imported file is its path in the import. `register` registers these files
     /// first; `check` needs them registered. May be repeated.

@@ -21,8 +21,8 @@ pub struct Args {
     /// Read the configuration from klog.yaml or server.properties
     ///
     /// The keys have Kafka's names: node.id, listeners, log.dirs, num.partitions,
-    /// log.segment.bytes, and so on. klog refuses unknown keys and invalid values, and reports all
-    /// of them with their lines.
+    /// log.segment.bytes, and so on. klog reports all invalid values and unknown keys with their
+    /// lines. In a .properties file, an unknown key is only a warning, unless it looks like a typo.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 
@@ -52,9 +52,9 @@ pub struct Args {
     /// Run a cluster of N nodes on this machine, with data in ./klog-cluster
     ///
     /// Topics get three replicas, of which two must have a record before it is acknowledged. klog
-    /// starts a node that dies again. The same command resumes the cluster. --data-dir selects another
-    /// directory. All nodes get the settings of --config, with a port of their own; then they log in to
-    /// each other, and admin.properties in the directory has the login of an administrator.
+    /// restarts a node that dies. The same command resumes the cluster. --data-dir selects another
+    /// directory. All nodes get the settings of --config, with a port of their own; then they log
+    /// in to each other, and admin.properties in the directory has the login of an administrator.
     #[arg(
         long,
         value_name = "N",
@@ -67,13 +67,13 @@ pub struct Args {
     #[arg(long, value_name = "PORT", requires = "cluster")]
     pub base_port: Option<u16>,
 
-    /// Be one of these nodes of a cluster; the same command on each [default port: 9092]
+    /// Run as one of these nodes, with the same command on each [default port: 9092]
     ///
-    /// The node finds itself in the list by --advertise, --listen, its host name or its addresses, and
-    /// at first takes its id from its place. The listed nodes are the controllers, and reach each other on a port
-    /// that is 1000 higher. A node that is not listed joins as a broker. With three or more peers, topics
-    /// get three replicas, of which two must have a record. The same command also starts a node that has
-    /// lost its disk.
+    /// The node finds itself in the list by --advertise, --listen, its host name or its addresses,
+    /// and at first takes its id from its position. The listed nodes are the controllers, and reach
+    /// each other on a port that is 1000 higher. A node that is not listed joins as a broker. With
+    /// three or more peers, topics get three replicas, of which two must have a record. The same
+    /// command also starts a node that has lost its disk.
     #[arg(
         long,
         value_name = "HOST[:PORT],…",

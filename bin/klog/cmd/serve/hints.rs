@@ -55,7 +55,7 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
         )),
         StartError::Identity(IdentityError::OtherBranch { .. }) => Some(
             "to join that branch, start this node with an empty --data-dir, and keep the old one: it may have records \
-             that only this branch has acknowledged. To go on with this branch, stop the nodes of the other one first"
+             that only this branch has acknowledged. To continue with this branch, stop the nodes of the other one first"
                 .into(),
         ),
         StartError::Identity(IdentityError::Called { .. }) => Some(
@@ -70,7 +70,7 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
                 .into(),
         ),
         StartError::Identity(IdentityError::Unknown { memory: Some(file), .. }) => Some(format!(
-            "restore a newer directory of a controller; or go on, with these partitions in stray folders: `rm {}`",
+            "restore a newer directory of a controller; or continue, with these partitions in stray directories: `rm {}`",
             quoted(file)
         )),
         StartError::Identity(IdentityError::Unknown { .. }) => Some(

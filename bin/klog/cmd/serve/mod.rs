@@ -218,7 +218,7 @@ fn log_start(node: i32, dirs: &[PathBuf], broker: &Broker) {
     let addresses: Vec<String> = broker.local_addrs().iter().map(ToString::to_string).collect();
     let data: Vec<String> = dirs.iter().map(|dir| dir.display().to_string()).collect();
     tracing::info!(
-        "klog {} serves node {node} with {} in {}, on {}",
+        "klog {} started node {node} with {} in {}, on {}",
         env!("CARGO_PKG_VERSION"),
         count(topics_in(dirs), "topic"),
         data.join(", "),

@@ -34,7 +34,7 @@ impl Neighbours {
             && let Err(error) = reserved.release().await
         {
             let id = reserved.id;
-            tracing::warn!(%error, "cannot give the node id back: `klog cluster remove {id}` does");
+            tracing::warn!(%error, "cannot release the node id; run `klog cluster remove {id}`");
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct RenewArgs {
     common: Common,
 }
 
-/// End a token; connections that have logged in with it remain
+/// Expire a token; connections that have logged in with it remain
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog tokens expire 5kq0uQ7dRy2cXbLmT3vN8w

@@ -155,7 +155,7 @@ fn remark(sample: &Sample) -> Option<String> {
     let hides_dirs = sample.survey.disks_withheld() == Some(Withheld::Denied);
     if hides_dirs || matches!(sample.survey.controllers, Controllers::Hidden) {
         return Some(
-            "bytes, disks and other users' groups need the right describe on cluster".into(),
+            "bytes, disks and other users' groups need the permission describe on cluster".into(),
         );
     }
     if let Some(node) = sample.unlisted.first() {

@@ -20,9 +20,10 @@ use crate::values;
 /// Show the configs, partitions and readers of topics
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "A table begins with the configs that the topics set themselves.
-It ends with the time of each topic's last record and the groups that read it; JSON has them as last_timestamp and groups.
-JSON and plain output only have partitions; `klog topics configs` has the configs. For tiered topics, a second table shows the
-offsets in the bucket and those on the leader's disk; JSON has them as local_start and remote_end.
+It ends with the time of each topic's last record and the groups that read it; JSON has them as
+last_timestamp and groups. JSON and plain output have no configs: see `klog topics configs`.
+For tiered topics, a second table shows the offsets in the bucket and those on the leader's disk;
+JSON has them as local_start and remote_end.
 
 Examples:
   klog topics describe events

@@ -21,9 +21,9 @@ use crate::values;
 
 /// Copy a tiered topic's older records from the bucket back to the disk of a stopped node
 ///
-/// Run it for each log directory of each node before you turn tiered storage off, or go back to Apache
-/// Kafka. The records keep their offsets, and the bucket stays as it is. After an interruption, the same
-/// command goes on.
+/// Run it for each log directory of each node before you turn tiered storage off, or go back to
+/// Apache Kafka. The records keep their offsets, and the bucket stays as it is. After an
+/// interruption, the same command continues.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog topics recall orders --from s3://backups/klog --data-dir /var/lib/klog --dry-run

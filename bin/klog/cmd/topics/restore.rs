@@ -34,7 +34,7 @@ const COPIES: &str = "-restored";
 /// A topic returns with its partitions, its configs, each uploaded record at its offset, and the
 /// offsets of its groups as of their last copy. Records that were only on the old cluster's disks
 /// are missing. The brokers need klog.remote.url. They read the old records where they are, and
-/// never write or delete there. With ACLs, a restore needs the right to alter the cluster.
+/// never write or delete there. With ACLs, a restore needs permission to alter the cluster.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog topics restore orders --from s3://backups/klog --dry-run
@@ -46,13 +46,13 @@ pub struct Args {
     /// All topics of other clusters, except deleted ones
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// The old cluster's klog.remote.url, or the folder of a cluster or a topic in it
+    /// The old cluster's klog.remote.url, or the directory of a cluster or a topic in it
     #[arg(long, value_name = "URL", value_parser = BucketUrl::parse)]
     from: BucketUrl,
     /// Replicas per partition [default: as before, as far as there are brokers]
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
-    /// First copy the objects into this cluster's bucket, so that the old folder can go
+    /// First copy the objects into this cluster's bucket, so that the old directory can go
     ///
     /// The command needs keys that can write there.
     #[arg(long)]
@@ -246,7 +246,7 @@ fn choose<'a>(
         _ => {
             let urls = Vec::from_iter(found.iter().map(|topic| topic.folder.url().to_string()));
             let error = anyhow!("several topics have the name {name}: {}", urls.join(", "));
-            Err(advise(error, "--from with the folder of a cluster or of a topic selects one"))
+            Err(advise(error, "--from with the directory of a cluster or of a topic selects one"))
         }
     };
     by_name.into_iter().map(only).collect()

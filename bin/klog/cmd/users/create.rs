@@ -27,8 +27,8 @@ const DATA: &str = "./klog-data";
 /// file that --password-file names.
 #[derive(clap::Args, Debug)]
 #[command(
-    after_long_help = "A broker whose only listener requires a login needs a first user. --offline writes this user into the
-data directory before the first start.
+    after_long_help = "A broker whose only listener requires a login needs a first user. --offline writes this user
+into the data directory before the first start.
 
 Examples:
   klog users create alice

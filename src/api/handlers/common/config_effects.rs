@@ -15,7 +15,7 @@ pub type Changes<'a> = [(&'a str, &'a str)];
 type Refusal = (ErrorCode, String);
 
 fn needs(effect: &str, right: &str, name: &str) -> impl FnOnce(ErrorCode) -> Refusal {
-    move |code| (code, format!("{effect} needs the right to {right} {}", shortened(name, 300)))
+    move |code| (code, format!("{effect} needs permission to {right} {}", shortened(name, 300)))
 }
 
 pub fn check_topic(access: &Access, name: &str, changes: &Changes<'_>) -> Result<(), Refusal> {

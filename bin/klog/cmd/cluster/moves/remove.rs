@@ -14,8 +14,8 @@ use crate::output::{message, note};
 
 /// Remove a node from the cluster, whether it runs or not
 ///
-/// klog keeps new partitions away from the node, moves its replicas to the others, takes its vote among
-/// the controllers, and removes its registration. After an interruption, the same command goes on. A
+/// klog keeps new partitions away from the node, moves its replicas to the others, takes it out of
+/// the quorum, and removes its registration. After an interruption, the same command continues. A
 /// removed node of --peers or --join does not start again with its directory.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:

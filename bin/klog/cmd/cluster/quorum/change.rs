@@ -139,7 +139,8 @@ async fn endpoint(
 ) -> anyhow::Result<QuorumEndpoint> {
     let leader = quorum.voters.iter().find(|voter| voter.id == quorum.leader);
     let leader = leader.and_then(|leader| leader.endpoints.first());
-    let leader = leader.context("the active controller does not tell the name of its listener")?;
+    let leader =
+        leader.context("the active controller does not report the name of its listener")?;
     if let Some((host, port)) = &node.at {
         let listener = leader.listener.clone();
         return Ok(QuorumEndpoint { listener, host: host.clone(), port: *port });
@@ -148,7 +149,7 @@ async fn endpoint(
     let found = known.iter().flatten().find(|(id, _)| *id == node.id);
     found.map(|(_, endpoint)| endpoint.clone()).ok_or_else(|| {
         let id = node.id;
-        let error = anyhow::anyhow!("the cluster does not tell the address of node {id}");
+        let error = anyhow::anyhow!("the cluster does not report the address of node {id}");
         advise(
             error,
             format!("`klog cluster quorum add {id}@HOST:PORT`, with its listener for controllers"),

@@ -55,7 +55,7 @@ impl Node {
                 return;
             }
             let reason = ended.map_or_else(|error| error.to_string(), |status| status.to_string());
-            tracing::warn!("node {} has ended ({reason}); starting it again", self.id);
+            tracing::warn!("node {} has ended ({reason}); restarting it", self.id);
             tokio::select! {
                 () = tokio::time::sleep(RESTART) => {}
                 _ = self.stopping.changed() => return,
