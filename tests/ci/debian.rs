@@ -38,12 +38,13 @@ fn dpkg(root: &Path, action: &str, package: &str) -> String {
 fn package_installs_serves_and_keeps_its_data() {
     let home = tempfile::tempdir().expect("a folder");
     fs::set_permissions(home.path(), fs::Permissions::from_mode(0o755)).expect("it is ours");
-    let mut build = Command::new(checkout::root().join("bin/debian/build"));
-    build.args(["--binary", checkout::binary(), "--to"]).arg(home.path());
-    let package = output_of(build.env("DPKG_DEB_COMPRESSOR_TYPE", "none"));
+    let mut build = Command::new(checkout::root().join("packaging/build"));
+    build.args(["debian", "--binary", checkout::binary(), "--to"]).arg(home.path());
+    let files = output_of(build.env("DPKG_DEB_COMPRESSOR_TYPE", "none"));
+    let package = files.lines().next().expect("the path of the package");
     let root = home.path().join("root");
     empty_root(&root);
-    assert!(dpkg(&root, "--install", package.trim()).contains("systemctl enable --now klog"));
+    assert!(dpkg(&root, "--install", package).contains("systemctl enable --now klog"));
 
     let users = fs::read_to_string(root.join("etc/passwd")).expect("the users");
     let user = users.lines().find(|line| line.starts_with("klog:")).expect("the user klog");
@@ -82,7 +83,7 @@ fn package_installs_serves_and_keeps_its_data() {
     broker.stop(PATIENCE).output();
 
     fs::write(root.join("etc/klog/klog.yaml"), "node.id: 1 # changed\n").expect("room");
-    dpkg(&root, "--install", package.trim());
+    dpkg(&root, "--install", package);
     assert!(
         fs::read_to_string(root.join("etc/klog/klog.yaml")).is_ok_and(|it| it.contains("changed"))
     );

@@ -25,11 +25,11 @@ use harness::ports::free_address;
 use harness::process::{Finished, run};
 use harness::wait::PATIENCE;
 
-/// Other machines, an installation of Apache Kafka, root, Docker, a JVM, or a build of the source.
-const NEEDS: [&str; 6] = ["machines", "kafka", "root", "docker", "java", "build"];
+/// Other machines, an installation of Apache Kafka, root, Docker, Kubernetes, a JVM, or a build.
+const NEEDS: [&str; 7] = ["machines", "kafka", "root", "docker", "kubernetes", "java", "build"];
 
 /// The languages of blocks without commands.
-const NO_COMMANDS: [&str; 7] = ["dockerfile", "json", "properties", "rust", "text", "toml", "yaml"];
+const NO_COMMANDS: [&str; 7] = ["java", "json", "properties", "rust", "text", "toml", "yaml"];
 
 /// Makes `klog serve` replace the page's previous server, and return once the new one listens.
 const PRELUDE: &str = r#"

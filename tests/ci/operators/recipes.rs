@@ -1,4 +1,4 @@
-//! Runs the recipes of docs/recovery.md and the containers of docs/service.md as they stand.
+//! Runs the recipes of docs/recovery.md and the containers of docs/install.md as they stand.
 
 use std::fs;
 use std::process::Command;
@@ -117,45 +117,32 @@ fn recipe_for_a_copy_runs_beside_the_original() {
 /// Each container is a process with a host name of its own, and a file `/etc/hosts` with the names.
 #[test]
 fn containers_form_a_cluster_with_their_arguments() {
-    let pages = [("Kubernetes", "args: ", 10), ("Docker Compose", "command: ", 20)];
-    for (heading, key, first_address) in pages {
-        let text = block("service.md", heading);
-        let (_, list) = text.split_once(key).unwrap();
-        let arguments: Vec<String> = serde_json::from_str(list.lines().next().unwrap()).unwrap();
-        let peers = &arguments[arguments.iter().position(|it| it == "--peers").unwrap() + 1];
-        let mut nodes = Nodes::new();
-        let address =
-            |at: usize| format!("127.77.{}.{}", std::process::id() % 250, first_address + at);
-        let hosts =
-            peers.split(',').enumerate().map(|(at, name)| format!("{} {name}\n", address(at)));
-        fs::write(nodes.path("hosts"), hosts.collect::<String>()).unwrap();
-        let container = |name: &str| {
-            let script = r#"mount --bind "$1" /etc/hosts && echo "$2" > /proc/sys/kernel/hostname && shift 2 && exec "$@""#;
-            let mut command = Command::new("unshare");
-            command.args(["--mount", "--uts", "bash", "-c", script, "container"]);
-            command.arg(nodes.path("hosts")).args([name, checkout::binary()]);
-            command
-        };
-        let mut status = container("client");
-        status.args([
-            "cluster",
-            "quorum",
-            "--format",
-            "json",
-            "-b",
-            &format!("{}:9092", address(0)),
-        ]);
-        let mut all =
-            Vec::from_iter(peers.split(',').map(|name| container(name.split('.').next().unwrap())));
-        for (node, command) in (1..).zip(&mut all) {
-            command.args(["serve", "--data-dir"]).arg(nodes.dir(node)).args(&arguments);
-            nodes.spawn(node, command);
-        }
-        (1..=3).for_each(|node| nodes.until_listening(node));
-        until("the quorum has three voters", || {
-            let voters =
-                run(&mut status, b"", PATIENCE).text().matches(r#""role":"voter""#).count();
-            (voters == 2).then_some(())
-        });
+    let text = block("install.md", "Three nodes");
+    let (_, list) = text.split_once("command: ").unwrap();
+    let arguments: Vec<String> = serde_json::from_str(list.lines().next().unwrap()).unwrap();
+    let peers = &arguments[arguments.iter().position(|it| it == "--peers").unwrap() + 1];
+    let mut nodes = Nodes::new();
+    let address = |at: usize| format!("127.77.{}.{}", std::process::id() % 250, 10 + at);
+    let hosts = peers.split(',').enumerate().map(|(at, name)| format!("{} {name}\n", address(at)));
+    fs::write(nodes.path("hosts"), hosts.collect::<String>()).unwrap();
+    let container = |name: &str| {
+        let script = r#"mount --bind "$1" /etc/hosts && echo "$2" > /proc/sys/kernel/hostname && shift 2 && exec "$@""#;
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "--uts", "bash", "-c", script, "container"]);
+        command.arg(nodes.path("hosts")).args([name, checkout::binary()]);
+        command
+    };
+    let mut status = container("client");
+    status.args(["cluster", "quorum", "--format", "json", "-b", &format!("{}:9092", address(0))]);
+    let mut all = Vec::from_iter(peers.split(',').map(container));
+    for (node, command) in (1..).zip(&mut all) {
+        // The fourth word is the volume.
+        command.args(&arguments[1..3]).arg(nodes.dir(node)).args(&arguments[4..]);
+        nodes.spawn(node, command);
     }
+    (1..=3).for_each(|node| nodes.until_listening(node));
+    until("the quorum has three voters", || {
+        let voters = run(&mut status, b"", PATIENCE).text().matches(r#""role":"voter""#).count();
+        (voters == 2).then_some(())
+    });
 }

@@ -53,9 +53,7 @@ fn documented_configuration_files_pass_the_check() {
     };
     for page in ["docs/configuration.md", "docs/service.md"] {
         let text = read(page);
-        // Files with an image are for Docker and Kubernetes.
-        let own = fenced(&text, "yaml").filter(|example| !example.contains("image: "));
-        let examples: Vec<String> = own.map(unindented).collect();
+        let examples: Vec<String> = fenced(&text, "yaml").map(unindented).collect();
         assert!(!examples.is_empty(), "{page} shows no configuration");
         for example in examples {
             check(&example).output();

@@ -53,7 +53,13 @@ async fn families() -> BTreeMap<String, String> {
     .await;
     let mut kafka = node.connect();
     kafka::create(&mut kafka, ["events"]);
-    let families = node.scrape().families();
+    let mut families = node.scrape().families();
+    if !klog::os::platform::IS_LINUX {
+        // These come from /proc.
+        for name in ["open_fds", "resident_memory_bytes", "virtual_memory_bytes", "threads"] {
+            assert_eq!(families.insert(format!("process_{name}"), "gauge".into()), None);
+        }
+    }
     node.stop().await;
     families
 }
