@@ -3,6 +3,7 @@
 
 use std::future::poll_fn;
 use std::io;
+use std::os::fd::AsFd as _;
 use std::pin::{Pin, pin};
 use std::time::Duration;
 
@@ -13,7 +14,6 @@ use hyper::client::conn::http1;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use socket2::SockRef;
 use tokio::io::Join;
 
 use super::HttpUrl;
@@ -128,7 +128,7 @@ pub(super) async fn connect(
     let stream = dialer.connect(&host_port(&url.host, url.port)).await.map_err(unreachable)?;
     stream.set_nodelay(true).map_err(unreachable)?;
     // With a short queue in the kernel, a finished write shows that the server receives bytes.
-    SockRef::from(&stream).set_tcp_notsent_lowat(MAX_UNSENT_BYTES).map_err(unreachable)?;
+    klog_os::platform::limit_unsent(stream.as_fd(), MAX_UNSENT_BYTES).map_err(unreachable)?;
     let stream = match url.is_secure() {
         false => Stream::Plain(stream),
         true => tls.connect(&url.host, stream).await.map_err(|cause| {

@@ -87,6 +87,7 @@ fn calls_of_linux_are_in_one_module() {
         "fadvise",
         "timerfd",
         "tcp_user_timeout",
+        "notsent_lowat",
         "rustix::thread",
         "process::nice",
         "setpriority",

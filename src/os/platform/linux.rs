@@ -44,6 +44,14 @@ pub fn limit_unacknowledged(socket: BorrowedFd<'_>, limit: Duration) {
     let _ = rustix::net::sockopt::set_tcp_user_timeout(socket, ms);
 }
 
+/// Makes writes to a TCP socket wait while the kernel holds `bytes` that it has not sent yet.
+///
+/// # Errors
+/// The kernel refuses the option.
+pub fn limit_unsent(socket: BorrowedFd<'_>, bytes: u32) -> io::Result<()> {
+    socket2::SockRef::from(&socket).set_tcp_notsent_lowat(bytes)
+}
+
 /// The address of a Unix socket without a file.
 ///
 /// # Errors

@@ -29,6 +29,11 @@ pub fn send_file(
 /// Keepalive probes and the timeouts of requests notice a lost peer, though later.
 pub fn limit_unacknowledged(_socket: BorrowedFd<'_>, _limit: Duration) {}
 
+/// Also limits the bytes in flight, and so the rate over a long distance.
+pub fn limit_unsent(socket: BorrowedFd<'_>, bytes: u32) -> io::Result<()> {
+    socket2::SockRef::from(&socket).set_send_buffer_size(bytes as usize)
+}
+
 pub fn abstract_socket(_name: &[u8]) -> io::Result<SocketAddr> {
     Err(io::Error::new(io::ErrorKind::Unsupported, "only Linux has abstract sockets"))
 }
