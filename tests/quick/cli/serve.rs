@@ -44,7 +44,9 @@ fn idle_broker_needs_little_memory() {
             _ => {}
         }
     }
-    assert!((1..8 << 10).contains(&kib), "{kib} KiB besides the program itself");
+    // The fallbacks leave huge pages on.
+    let most = if klog::os::platform::IS_LINUX { 8 << 10 } else { 64 << 10 };
+    assert!((1..most).contains(&kib), "{kib} KiB besides the program itself");
 }
 
 #[test]
