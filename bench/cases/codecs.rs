@@ -15,7 +15,7 @@ use crate::options::Options;
 use crate::report::figure::{Figure, Of, at_most};
 use crate::usage::measure;
 
-const CODECS: [Codec; 4] = [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
+pub const CODECS: [Codec; 4] = [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
 /// The first fields of a batch, which a broker sets: the base offset, the length, the leader's epoch.
 const STAMPED: usize = 16;
 
@@ -55,7 +55,7 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
     Ok(figures)
 }
 
-fn size_of(broker: &Broker, topic: &str) -> anyhow::Result<u64> {
+pub fn size_of(broker: &Broker, topic: &str) -> anyhow::Result<u64> {
     let sizes = bare::segments(&broker.data(), topic)?
         .into_iter()
         .map(|path| Ok(fs::metadata(path)?.len()));

@@ -11,6 +11,7 @@ pub mod idle;
 pub mod latency;
 pub mod many;
 pub mod members;
+pub mod one_node;
 pub mod produce;
 pub mod queues;
 pub mod restart;
@@ -18,6 +19,7 @@ pub mod rolls;
 pub mod small;
 pub mod start;
 pub mod transactions;
+pub mod warm_up;
 
 use clap::ValueEnum;
 
@@ -75,6 +77,10 @@ pub enum Case {
     ClusterFailover,
     /// Three nodes that are fully warmed up: bulk, a steady rate and transactions, through three clients; beside a bare chain of three processes
     Headline,
+    /// One node that is fully warmed up: records in and out, small requests, flushed batches, and codecs on JSON events
+    OneNode,
+    /// The cases of docs/performance.md: headline, one-node and start
+    Page,
     /// Dump a segment file, without a broker: headers and checksums, every record, memory; beside Kafka's DumpLogSegments and bare pread
     Dump,
 }
@@ -89,6 +95,7 @@ impl Case {
                 Case::ClusterCoordinators,
                 Case::ClusterFailover,
             ],
+            Case::Page => vec![Case::Headline, Case::OneNode, Case::Start],
             one => vec![one],
         }
     }
@@ -113,12 +120,13 @@ impl Case {
             Case::Queues => queues::run,
             Case::Rolls => rolls::run,
             Case::Transactions => transactions::run,
-            Case::Cluster => |_: &Options, _: &Subject| Ok(Vec::new()), // its parts run
+            Case::Cluster | Case::Page => |_: &Options, _: &Subject| Ok(Vec::new()), // its parts run
             Case::ClusterProduce => cluster::produce::run,
             Case::ClusterLatency => cluster::latency::run,
             Case::ClusterCoordinators => cluster::coordinators::run,
             Case::ClusterFailover => cluster::failover::run,
             Case::Headline => cluster::headline::run,
+            Case::OneNode => one_node::run,
             Case::Dump => dump::run,
         };
         measure(options, subject)
@@ -144,7 +152,9 @@ impl Case {
             Case::ClusterCoordinators => 16,
             Case::ClusterFailover => 17,
             Case::Headline => 18,
+            Case::OneNode => 19,
             Case::Cluster
+            | Case::Page
             | Case::Groups
             | Case::Members
             | Case::Queues
@@ -162,7 +172,7 @@ impl Case {
 }
 
 /// The rows: what is measured.
-pub const ROWS: [(u8, &str); 18] = [
+pub const ROWS: [(u8, &str); 19] = [
     (1, "Produce 1 KiB in batches of 64 KiB, acks=1, one partition"),
     (2, "100 B, one record per request, 64 connections"),
     (3, "End to end at a steady rate, acks=all, linger.ms=0"),
@@ -181,6 +191,7 @@ pub const ROWS: [(u8, &str); 18] = [
     (16, "Three nodes: transactions and groups"),
     (17, "Three nodes: kills and restarts"),
     (18, "Three nodes, warmed up"),
+    (19, "One node, warmed up"),
 ];
 
 /// What all rows of clusters have in common.
@@ -288,6 +299,7 @@ pub fn settings(row: u8, options: &Options) -> String {
              a second. Bare is a chain of three processes that pass, write and confirm the same bytes.",
             o.cluster_rate
         ),
+        19 => "One node, warmed up as in row 18. docs/performance.md describes the loads.".into(),
         _ => format!(
             "{} MiB in batches of 64 KiB, records of {:?} B; fetch.queue.backoff.ms=5 for librdkafka, up to 10,000 records a poll for \
              klog's client; the fetcher asks for at most 8 MiB at a time and drops the bytes. Clients' rates count from the first record \

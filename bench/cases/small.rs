@@ -62,7 +62,7 @@ fn cpu_each(done: &Outcome, used: Used) -> f64 {
 }
 
 /// The connections take the partitions in turn.
-fn load(topic: &str, connections: usize, partitions: i32) -> anyhow::Result<Load> {
+pub fn load(topic: &str, connections: usize, partitions: i32) -> anyhow::Result<Load> {
     let batch = batch(1, RECORD)?;
     let frames = (0..partitions).cycle().take(connections);
     let frames = frames.map(|at| Ok(vec![produce_frame(topic, at..at + 1, &batch)?]));

@@ -36,6 +36,30 @@ pub fn filling(size: usize) -> Vec<u8> {
     (0..size).map(|_| step()).collect()
 }
 
+/// Generated events of a web shop, with random ids: about 250 bytes each.
+pub fn json_events(count: usize) -> Vec<Bytes> {
+    const KINDS: [&str; 4] = ["page_view", "search", "add_to_cart", "purchase"];
+    const COUNTRIES: [&str; 6] = ["US", "DE", "IN", "BR", "JP", "FR"];
+    const SYSTEMS: [&str; 3] = ["Windows NT 10.0; Win64; x64", "Linux; Android 15", "iPhone"];
+    let event = |(at, random): (usize, &[u8])| {
+        let number = |from: usize, to| random[from..to].iter().fold(0, |n, b| n << 8 | *b as usize);
+        let text = format!(
+            r#"{{"event_id":"{:016x}{:016x}","type":"{}","timestamp":{},"user_id":{},"country":"{}","url":"https://shop.example/products/{}","price_cents":{},"currency":"USD","user_agent":"Mozilla/5.0 ({})"}}"#,
+            number(0, 8),
+            number(8, 16),
+            KINDS[number(16, 17) % KINDS.len()],
+            1_800_000_000_000 + 7 * at,
+            number(17, 20) % 1_000_000,
+            COUNTRIES[number(20, 21) % COUNTRIES.len()],
+            number(21, 23) % 5000,
+            number(23, 24) * 100 + 99,
+            SYSTEMS[number(24, 25) % SYSTEMS.len()],
+        );
+        Bytes::from(text)
+    };
+    filling(25 * count).chunks(25).enumerate().map(event).collect()
+}
+
 /// Real text in pieces of a KiB: klog's own sources and documents, as they are here.
 pub fn text() -> anyhow::Result<Vec<Bytes>> {
     let mut text = Vec::new();

@@ -4,7 +4,8 @@
 //! files and confirm. Then the leader confirms to the producer, and passes the bytes to a consumer.
 //! There is no protocol, no checksum and no sync.
 
-use std::io::{BufRead, BufReader, Read, Seek, Write};
+use std::collections::VecDeque;
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -21,8 +22,10 @@ use crate::usage::{Server, cpu_seconds};
 
 /// Makes the benchmark's program a node of the chain. The value has the followers' addresses.
 pub const NODE: &str = "KLOG_BENCH_CHAIN_NODE";
-/// A file begins again at this size, as a log does under retention.
-const FILE_BYTES: u64 = 256 << 20;
+const FILE_BYTES: u64 = 128 << 20;
+/// A broker's six partitions keep this many segments on average. With fewer files the chain would
+/// reuse its pages sooner than a broker can.
+const FILES: usize = 9;
 const RECORD: usize = 1024;
 
 /// Serves one producer until it closes its connection. Its first byte says whether a consumer follows.
@@ -36,15 +39,15 @@ pub fn serve(followers: &str) -> anyhow::Result<()> {
     producer.read_exact(&mut has_consumer)?;
     let mut consumer = (has_consumer == [1]).then(accept).transpose()?;
     let (mut file, mut buffer) = (tempfile::tempfile_in(".")?, vec![0; AT_ONCE]);
-    let (mut total, mut in_file) = (0, 0);
+    let (mut total, mut in_file, mut full) = (0, 0, VecDeque::new());
     loop {
         let count = producer.read(&mut buffer)?;
         if count == 0 {
             return Ok(());
         }
         if in_file >= FILE_BYTES {
-            file.set_len(0)?;
-            file.rewind()?;
+            full.push_front(std::mem::replace(&mut file, tempfile::tempfile_in(".")?));
+            full.truncate(FILES);
             in_file = 0;
         }
         let bytes = &buffer[..count];

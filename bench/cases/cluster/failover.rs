@@ -55,6 +55,15 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
     Ok(figures)
 }
 
+/// Kills the node with the active controller, which also leads partitions.
+pub fn of_controller(cluster: &mut Cluster) -> anyhow::Result<Figure> {
+    TOPICS.iter().try_for_each(|topic| cluster.create(topic, NODES))?;
+    let probe = Probe::start(cluster.address(), "probed", NODES as i32)?;
+    probe.settle()?;
+    let gap = kill(cluster, &probe, cluster.active_controller()? - 1)?;
+    Ok(Figure::new("the active controller is killed: longest gap, ms", gap))
+}
+
 /// How long a producer then waits at most, in ms.
 fn kill(cluster: &mut Cluster, probe: &Probe, node: usize) -> anyhow::Result<f64> {
     let begin = Instant::now();

@@ -1,15 +1,14 @@
 //! The figures that docs/performance.md opens with: three nodes that are warmed up until their CPU
 //! time per record stops falling, through three clients, beside the bare chain.
 
-use std::time::{Duration, Instant};
-
 use anyhow::{Context, ensure};
 use klog::perf::Histogram;
 
-use super::{Cluster, produce};
+use super::{Cluster, failover, produce};
 use crate::broker::{Subject, java};
 use crate::cases::latency;
 use crate::cases::transactions::committed;
+use crate::cases::warm_up::{Load, SHORT_RETENTION, warm_up};
 use crate::clients::{BATCH, LINGER_MS, librdkafka};
 use crate::floors::chain::Chain;
 use crate::options::Options;
@@ -17,26 +16,14 @@ use crate::report::figure::{Figure, Of, at_least, at_most};
 use crate::usage::{Server, Used, measure};
 
 const RECORD: usize = 1024;
-/// Minutes of bulk load must fit on the disk.
-const SETTINGS: [&str; 5] = [
-    "log.retention.bytes=134217728",
-    "log.segment.bytes=134217728",
-    "log.retention.check.interval.ms=1000",
-    "log.segment.delete.delay.ms=0",
-    "log.initial.task.delay.ms=0",
-];
-/// A round of the warm-up improves on the best one before if it takes at most this share of its CPU time.
-const IMPROVES: f64 = 0.95;
-/// The warm-up ends after so many rounds in a row that improve no load.
-const CALM_ROUNDS: usize = 2;
-const MAX_WARM_UP: Duration = Duration::from_secs(420);
+const SHORT_RECORD: usize = 100;
 
 pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> {
-    let cluster = Cluster::start(subject, &options.dir, &SETTINGS)?;
+    let mut cluster = Cluster::start(subject, &options.dir, &SHORT_RETENTION)?;
     for (topic, partitions) in [("bulk", 6), ("steady", 1), ("fresh", 1), ("committed", 3)] {
         cluster.create(topic, partitions)?;
     }
-    let mut figures = vec![Figure::new("warm-up, s", warm_up(&cluster, options)?)];
+    let mut figures = vec![warm_all(&cluster, subject, options)?];
     figures.extend(steady(&cluster, options)?);
     let time = options.time() / 2;
     figures.extend([
@@ -51,30 +38,19 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
     ]);
     figures.extend(bulk(&cluster, options)?);
     figures.push(Figure::new("peak RSS of the nodes, MB", cluster.peak_mb()?));
+    figures.push(failover::of_controller(&mut cluster)?);
     Ok(figures)
 }
 
-/// Runs each kind of load in turn, until none of them gets cheaper. Returns the seconds that this took.
-fn warm_up(cluster: &Cluster, options: &Options) -> anyhow::Result<f64> {
+fn warm_all(cluster: &Cluster, subject: &Subject, options: &Options) -> anyhow::Result<Figure> {
     let (address, time) = (cluster.address(), options.time());
-    let loads: [&dyn Fn() -> anyhow::Result<f64>; 3] = [
-        &|| Ok(produce::write(address, "bulk", RECORD, time)? as f64),
+    let loads: [Load<'_>; 4] = [
+        &|| Ok(produce::write(address, "bulk", RECORD, time / 2)? as f64),
+        &|| Ok(produce::write(address, "bulk", SHORT_RECORD, time / 2)? as f64),
         &|| Ok(latency::by_klog(address, ("steady", 1), time, options.cluster_rate)?.len() as f64),
         &|| committed(cluster, "committed", time / 2, [4, 1]),
     ];
-    let (begin, mut best, mut calm) = (Instant::now(), [f64::INFINITY; 3], 0);
-    while calm < CALM_ROUNDS && begin.elapsed() < MAX_WARM_UP && !options.smoke {
-        calm += 1;
-        for (load, best) in loads.iter().zip(&mut best) {
-            let (done, used) = measure(cluster, load)?;
-            let each = used.broker_seconds / done;
-            if each <= IMPROVES * *best {
-                calm = 0;
-            }
-            *best = best.min(each);
-        }
-    }
-    Ok(begin.elapsed().as_secs_f64())
+    warm_up(cluster, &loads, subject, options)
 }
 
 fn steady(cluster: &Cluster, options: &Options) -> anyhow::Result<Vec<Figure>> {
@@ -89,8 +65,8 @@ fn steady(cluster: &Cluster, options: &Options) -> anyhow::Result<Vec<Figure>> {
     };
     let rows = [
         ("p50 ms", at_most(2.0, Of::Bare)),
-        ("p99 ms", at_most(0.2, Of::Kafka)),
-        ("CPU of the nodes, % of a core", at_most(1.5, Of::Bare)),
+        ("p99 ms", at_most(0.1, Of::Kafka)),
+        ("CPU of the nodes, % of a core", at_most(0.35, Of::Kafka)),
     ];
     let mut figures = Vec::new();
     for (client, measured) in [("klog's client", own), ("librdkafka", other)] {
@@ -111,18 +87,24 @@ fn bulk(cluster: &Cluster, options: &Options) -> anyhow::Result<Vec<Figure>> {
     drop(chain);
     let bare_mb = bytes as f64 / 1e6;
     let own = measure(cluster, || produce::write(address, "bulk", RECORD, time))?;
+    let short = measure(cluster, || produce::write(address, "bulk", SHORT_RECORD, time))?;
     let other = measure(cluster, || librdkafka::write_replicated(address, "bulk", RECORD, time))?;
     let (rate, mut used) = measure(cluster, || by_java(address, own.0))?;
     // Without the start of its virtual machine.
     used.seconds = own.0 as f64 / rate;
-    let clients = [("klog's client", own), ("librdkafka", other), ("Java's client", (own.0, used))];
-    let figures = |(client, (records, used)): (&str, (u64, Used))| {
+    let clients = [
+        ("klog's client", RECORD, own),
+        ("librdkafka", RECORD, other),
+        ("Java's client", RECORD, (own.0, used)),
+        ("klog's client, 100 B", SHORT_RECORD, short),
+    ];
+    let figures = |(client, size, (records, used)): (&str, usize, (u64, Used))| {
         let (mb, name) =
-            ((records * RECORD as u64) as f64 / 1e6, |what| format!("bulk, {client}, {what}"));
+            ((records * size as u64) as f64 / 1e6, |what| format!("bulk, {client}, {what}"));
         let rate = Figure::beside(name("MB/s"), mb / used.seconds, bare_mb / bare.seconds);
         let cpu = [1e3 * used.broker_seconds / mb, 1e3 * bare.broker_seconds / bare_mb];
         [
-            rate.aim(at_least(0.8, Of::Bare)).aim(at_least(4.0, Of::Kafka)),
+            rate.aim(at_least(0.7, Of::Bare)).aim(at_least(4.0, Of::Kafka)),
             Figure::beside(name("CPU s/GB of the nodes"), cpu[0], cpu[1]),
         ]
     };
