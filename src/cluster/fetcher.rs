@@ -2,7 +2,7 @@
 //! as one has records.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -15,6 +15,7 @@ use super::{ClusterContext, PeerError, out_of_range};
 use klog_base::{ErrorCode, Offset, TopicId, with_causes};
 use klog_meta::Image;
 use klog_net::{ConnectionSettings, Link, RequestConnection};
+use klog_os::event_loops::Seat;
 use klog_partition::Partition;
 use klog_replica::{FetchPosition, Role};
 use klog_wire::fetch::{FetchRequest, FetchResponse, ReplicaState};
@@ -26,6 +27,8 @@ const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const MOST_THROTTLED: Duration = Duration::from_secs(1);
 /// All partitions are looked at this often.
 const ALL_AGAIN_AFTER: Duration = Duration::from_secs(1);
+/// A move to another event loop takes a new connection, so the next move waits this long.
+const STAYS_ON_LOOP: Duration = Duration::from_secs(5);
 /// More bytes are appended on the blocking pool.
 const APPENDED_AT_ONCE: usize = 64 << 10;
 
@@ -58,11 +61,19 @@ struct Followed {
     moved_at: Option<Offset>,
 }
 
+/// The way to the leader. It holds until the metadata change.
+struct Route {
+    image: Weak<Image>,
+    connection: Arc<RequestConnection>,
+    version: i16,
+}
+
 /// A task that fetches from one leader.
 pub struct Fetcher {
     context: Arc<ClusterContext>,
     leader: i32,
     link: Link,
+    route: Option<Route>,
     added: mpsc::UnboundedReceiver<Arc<Partition>>,
     followed: HashMap<TopicIdPartition, Followed>,
     session: FetchSession,
@@ -93,6 +104,7 @@ impl Fetcher {
             context,
             leader,
             link,
+            route: None,
             added,
             followed: HashMap::new(),
             session: FetchSession::default(),
@@ -102,8 +114,14 @@ impl Fetcher {
     }
 
     /// Runs until the broker stops.
-    pub async fn run(mut self) {
+    pub async fn run(mut self, mut seat: Seat) {
+        let mut stays_until = Instant::now();
         loop {
+            let now = Instant::now();
+            if now >= stays_until && seat.rebalance(now.into_std()).await {
+                self.link.close().await;
+                stays_until = now + STAYS_ON_LOOP;
+            }
             while let Ok(partition) = self.added.try_recv() {
                 self.add(partition);
             }
@@ -267,11 +285,22 @@ impl Fetcher {
     }
 
     async fn fetch(&mut self, request: &FetchRequest) -> Result<FetchResponse, PeerError> {
-        let connection = self.connection().await?;
-        let version = fetch_version(&self.context.store.image());
+        let image = self.context.store.image();
+        let is_current =
+            |it: &Route| it.image.as_ptr() == Arc::as_ptr(&image) && it.connection.is_open();
+        let route = match self.route.take().filter(is_current) {
+            Some(route) => route,
+            None => Route {
+                image: Arc::downgrade(&image),
+                connection: self.connection().await?,
+                version: fetch_version(&image),
+            },
+        };
+        drop(image);
+        let Route { connection, version, .. } = self.route.insert(route);
         let wait = u64::try_from(request.max_wait_ms).unwrap_or(0);
         let timeout = Duration::from_millis(wait) + self.context.peers.settings().request_timeout;
-        let response = connection.call_at(request, version, timeout).await?;
+        let response = connection.call_at(request, *version, timeout).await?;
         if self.failures > 0 {
             tracing::info!(leader = self.leader, "replicating from the leader again");
         }
@@ -328,6 +357,9 @@ impl Fetcher {
         &self,
         mut outcomes: Vec<(TopicIdPartition, Outcome)>,
     ) -> Vec<(TopicIdPartition, Outcome)> {
+        if !outcomes.iter().any(|(_, outcome)| matches!(outcome, Outcome::Flush(_))) {
+            return outcomes;
+        }
         let mut flushes = JoinSet::new();
         for (at, (key, outcome)) in outcomes.iter().enumerate() {
             if let (Outcome::Flush(up_to), Some(followed)) = (*outcome, self.followed.get(key)) {

@@ -41,9 +41,8 @@ impl Fetchers {
         let mut running = self.running.lock();
         let fetcher = running.entry((leader, number)).or_insert_with(|| {
             let (sender, added) = mpsc::unbounded_channel();
-            self.context
-                .tasks
-                .spawn(Fetcher::new(self.context.clone(), leader, number, added).run());
+            let fetcher = Fetcher::new(self.context.clone(), leader, number, added);
+            self.context.tasks.spawn_seated(|seat| fetcher.run(seat));
             sender
         });
         // Fails only while the broker stops.

@@ -140,6 +140,7 @@ impl Log {
         if self.active().size == 0 {
             // The write may create the segment file.
             self.unsynced_names.change();
+            klog_os::event_loops::aside(|| self.active().file(&files))?;
         }
         self.active().append(&files, parts, appended, interval).map_err(|(error, kept)| {
             self.offline |= kept;
@@ -226,6 +227,10 @@ impl Log {
 
     /// Like [`Log::roll`], with the base offset of the new segment, which no record precedes.
     pub(super) fn roll_to(&mut self, base: Offset) -> Result<(), StorageError> {
+        klog_os::event_loops::aside(|| self.replace_active(base))
+    }
+
+    fn replace_active(&mut self, base: Offset) -> Result<(), StorageError> {
         let disk = self.os.disk.clone();
         self.sync_older_names()?;
         self.active().finish(&*disk)?;

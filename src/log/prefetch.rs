@@ -39,6 +39,9 @@ impl Prefetch {
 impl Log {
     /// The cold data that [`Log::slice`] would read; `None` if it is cached or small.
     pub fn prefetch(&self, from: Offset, max_bytes: usize) -> Option<Prefetch> {
+        if from >= self.end {
+            return None;
+        }
         let at = self.segments.partition_point(|segment| segment.base <= from.get());
         let segment = &self.segments[at.saturating_sub(1)];
         let position = segment.lookup(self.disk(), from.get()).ok()?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::check::UncheckedRanges;
 use super::error::{ReadError, StorageError};
-use super::file_cache::FileCache;
+use super::file_cache::{FileCache, FileShortcut};
 use super::file_names::{INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, path_in};
 use super::index::{Index, OffsetEntry, TimeEntry};
 use super::index::{TxnIndexEntry, TxnIndexState};
@@ -47,6 +47,7 @@ pub struct Segment {
     /// Number of times that the records of another replica have replaced damaged ones.
     pub repairs: u32,
     path: Arc<Path>,
+    shortcut: FileShortcut,
     bytes_since_index_entry: u64,
 }
 
@@ -80,6 +81,7 @@ impl Segment {
             version: 0,
             repairs: 0,
             path: path(LOG_SUFFIX).into(),
+            shortcut: FileShortcut::default(),
             bytes_since_index_entry: 0,
         }
     }
@@ -102,7 +104,7 @@ impl Segment {
     /// Call this after the folder of the segment's files was renamed.
     pub fn set_folder(&mut self, folder: &Path) {
         let path = |suffix: &str| path_in(folder, self.base, suffix);
-        self.path = path(LOG_SUFFIX).into();
+        (self.path, self.shortcut) = (path(LOG_SUFFIX).into(), FileShortcut::default());
         self.offset_index.set_path(path(INDEX_SUFFIX));
         self.time_index.set_path(path(TIME_INDEX_SUFFIX));
         self.txn_index.set_path(path(TXN_INDEX_SUFFIX));
@@ -130,7 +132,7 @@ impl Segment {
 
     /// The open `.log` file.
     pub fn file(&self, files: &FileCache) -> Result<Arc<dyn DiskFile>, StorageError> {
-        files.get(&self.path)
+        files.get_by(&self.shortcut, &self.path)
     }
 
     /// The largest timestamp, or the modification time of the file if no record has a timestamp, as

@@ -1,20 +1,29 @@
 //! Frames: a length of four bytes, then as many bytes.
 
-use std::future::Future;
+use std::cell::RefCell;
+use std::future::{Future, poll_fn};
 use std::io;
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 use super::memory_pool::{MemoryPool, PooledBytes, UNCOUNTED_BYTES};
+use klog_os::within;
 
 const LENGTH: usize = 4;
 /// The least that one read asks for. A batch of 16 KiB, the default size of producers, arrives with
 /// its request in one read.
 const READ_BYTES: usize = 20 << 10;
+/// A shorter read is copied, so that the thread keeps its buffer.
+const COPIED_BYTES: usize = 4 << 10;
+
+thread_local! {
+    /// Receives the first bytes of each frame. A new buffer would miss the processor's caches.
+    static SPARE: RefCell<BytesMut> = RefCell::default();
+}
 
 /// The reason why no frame was read.
 #[derive(Debug, thiserror::Error)]
@@ -135,9 +144,9 @@ pub(super) async fn read(
     limits: FrameLimits<'_>,
 ) -> Result<Option<Frame>, FrameError> {
     if buffer.is_empty() {
-        let first = stream.fill(buffer, limits.read_bytes());
+        let first = pin!(stream.fill(buffer, limits.read_bytes()));
         let count = match limits.idle {
-            Some(idle) => timeout(idle, first).await.map_err(|_| FrameError::Idle)??,
+            Some(idle) => within(idle, first).await.ok_or(FrameError::Idle)??,
             None => first.await?,
         };
         if count == 0 {
@@ -145,9 +154,10 @@ pub(super) async fn read(
         }
     }
     let mut progress = Progress { announced: LENGTH, waits_for_memory: false };
-    match timeout(limits.timeout, read_rest(stream, buffer, limits, &mut progress)).await {
-        Ok(frame) => frame.map(Some),
-        Err(_) => {
+    let read = within(limits.timeout, pin!(read_rest(stream, buffer, limits, &mut progress))).await;
+    match read {
+        Some(frame) => frame.map(Some),
+        None => {
             let (announced, received) = (progress.announced, buffer.len());
             Err(match progress.waits_for_memory {
                 true => FrameError::NoMemory { announced, received },
@@ -193,12 +203,10 @@ async fn read_rest(
 
 async fn fill(stream: &TcpStream, buffer: &mut BytesMut, step: usize) -> io::Result<usize> {
     loop {
-        stream.readable().await?;
-        buffer.reserve(step);
-        let room = buffer.capacity() - buffer.len();
+        poll_fn(|context| stream.poll_read_ready(context)).await?;
         let mut read = None;
         let more = stream.try_io(Interest::READABLE, || {
-            let count = stream.try_read_buf(buffer)?;
+            let (count, room) = read_now(stream, buffer, step)?;
             read = Some(count);
             // A short read has emptied the socket. WouldBlock tells tokio so, which saves the next
             // read.
@@ -210,4 +218,25 @@ async fn fill(stream: &TcpStream, buffer: &mut BytesMut, step: usize) -> io::Res
             (None, _) => {}
         }
     }
+}
+
+/// Reads once. Returns the number of bytes that arrived, and of those that had room.
+fn read_now(stream: &TcpStream, buffer: &mut BytesMut, step: usize) -> io::Result<(usize, usize)> {
+    let read = |into: &mut BytesMut| {
+        into.reserve(step);
+        let room = into.capacity() - into.len();
+        Ok((stream.try_read_buf(into)?, room))
+    };
+    if !buffer.is_empty() || step > READ_BYTES {
+        return read(buffer);
+    }
+    SPARE.with_borrow_mut(|spare| {
+        let done = read(spare);
+        *buffer = match spare.len() {
+            ..COPIED_BYTES => BytesMut::from(&spare[..]),
+            _ => std::mem::take(spare),
+        };
+        spare.clear();
+        done
+    })
 }

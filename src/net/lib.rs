@@ -1,7 +1,7 @@
 //! Sockets, in both directions.
 //!
-//! [`Listener::accept`] returns [`Connection`]s. One task reads frames from a connection, another
-//! sends chunks. Memory grows with the bytes received, never with the announced length. A
+//! [`Listener::accept`] returns [`Connection`]s. A task reads frames from a connection, and
+//! sends chunks meanwhile. Memory grows with the bytes received, never with the announced length. A
 //! [`FrameError`] says whether a client is too slow, sends too much, or speaks another protocol;
 //! the caller then closes the connection.
 //!
@@ -78,10 +78,11 @@ pub use tls::{
 use klog_auth::Principal;
 use klog_os::Chunk;
 
-/// An open connection. One task may read while another sends.
+/// An open connection. It can read and send at the same time.
 #[derive(Debug)]
 pub struct Connection {
-    stream: TcpStream,
+    /// `None` only during a move.
+    stream: Option<TcpStream>,
     peer: SocketAddr,
     listener: ListenerName,
     encryption: Encryption,
@@ -116,17 +117,32 @@ impl Connection {
     pub async fn secure(&mut self, timeout: Duration) -> Result<Principal, HandshakeError> {
         let Encryption::Pending(tls) = &self.encryption else { return Ok(Principal::ANONYMOUS) };
         // On the heap: the handshake needs more memory than all that follows.
-        let session = Box::pin(tls.accept(&self.stream, timeout)).await?;
+        let session = Box::pin(tls.accept(self.socket(), timeout)).await?;
         let principal = tls.principal(&session);
         self.encryption = Encryption::Tls(Box::new(session));
         principal
+    }
+
+    /// Moves the socket to the current runtime.
+    ///
+    /// # Errors
+    /// The system cannot watch another socket. The connection is closed.
+    pub fn move_here(mut self) -> std::io::Result<Connection> {
+        if let Some(stream) = self.stream.take() {
+            self.stream = Some(TcpStream::from_std(stream.into_std()?)?);
+        }
+        Ok(self)
+    }
+
+    fn socket(&self) -> &TcpStream {
+        self.stream.as_ref().expect("a move restores the socket")
     }
 
     /// The encrypted stream; `None` on a listener without TLS.
     fn secured(&self) -> Option<SecureStream<'_>> {
         match &self.encryption {
             Encryption::None => None,
-            Encryption::Tls(session) => Some(SecureStream { socket: &self.stream, session }),
+            Encryption::Tls(session) => Some(SecureStream { socket: self.socket(), session }),
             Encryption::Pending(_) => unreachable!("the handshake comes first"),
         }
     }
@@ -142,7 +158,7 @@ impl Connection {
         limits: FrameLimits<'_>,
     ) -> Result<Option<Frame>, FrameError> {
         match self.secured() {
-            None => frame::read(&self.stream, buffer, limits).await,
+            None => frame::read(self.socket(), buffer, limits).await,
             Some(stream) => Box::pin(frame::read(&stream, buffer, limits)).await,
         }
     }
@@ -154,7 +170,7 @@ impl Connection {
     /// The socket or a file failed.
     pub fn send_at_once(&self, chunks: &mut Vec<Chunk>) -> std::io::Result<()> {
         match self.secured() {
-            None => send::at_once(&self.stream, chunks),
+            None => send::at_once(self.socket(), chunks),
             Some(stream) => send::at_once(&stream, chunks),
         }
     }
@@ -171,7 +187,7 @@ impl Connection {
         timeout: Duration,
     ) -> std::io::Result<()> {
         match self.secured() {
-            None => send::send_all(&self.stream, chunks, files, timeout).await,
+            None => send::send_all(self.socket(), chunks, files, timeout).await,
             Some(stream) => {
                 let copy = FileSending::Copy;
                 Box::pin(send::send_all(&stream, chunks, copy, timeout)).await
@@ -182,8 +198,8 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        if let Encryption::Tls(session) = &self.encryption {
-            session.close(&self.stream);
+        if let (Encryption::Tls(session), Some(stream)) = (&self.encryption, &self.stream) {
+            session.close(stream);
         }
     }
 }

@@ -113,7 +113,7 @@ impl Listener {
                         }
                         let listener = self.name.clone();
                         return Connection {
-                            stream,
+                            stream: Some(stream),
                             peer,
                             listener,
                             encryption: match &self.tls {

@@ -5,6 +5,7 @@ use std::os::fd::AsFd as _;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
+use socket2::SockRef;
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
@@ -57,7 +58,12 @@ impl Sink for TcpStream {
     }
 
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
-        self.try_write_vectored(parts)
+        // Both calls bypass the kernel's layer for files, which writev passes.
+        match parts {
+            [] => Ok(0),
+            [one] => TcpStream::try_write(self, one),
+            _ => self.try_io(Interest::WRITABLE, || SockRef::from(self).send_vectored(parts)),
+        }
     }
 
     fn try_flush(&self) -> io::Result<()> {
@@ -74,7 +80,12 @@ struct Output<'a, S> {
 }
 
 impl<S: Sink> Output<'_, S> {
-    async fn writable(&self) -> io::Result<()> {
+    async fn writable(&mut self) -> io::Result<()> {
+        if self.sent >= PROGRESS_BYTES {
+            (self.sent, self.deadline) = (0, Instant::now() + self.timeout);
+            // A fast client must not keep the event loop to itself.
+            tokio::task::yield_now().await;
+        }
         match timeout_at(self.deadline, self.stream.socket().writable()).await {
             Ok(ready) => ready,
             Err(_) => Err(io::Error::new(
@@ -86,9 +97,6 @@ impl<S: Sink> Output<'_, S> {
 
     fn count_sent(&mut self, count: usize) {
         self.sent += count;
-        if self.sent >= PROGRESS_BYTES {
-            (self.sent, self.deadline) = (0, Instant::now() + self.timeout);
-        }
     }
 }
 

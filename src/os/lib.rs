@@ -6,21 +6,26 @@
 //!
 //! This module neither retries nor interprets. Errors are returned unchanged.
 
+mod deadline;
 mod disk;
+pub mod event_loops;
 mod lock;
 pub mod platform;
 mod real;
 pub mod sim;
 mod slice;
+mod stop_signal;
 mod tasks;
 
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+pub use deadline::{Deadline, with_alarm, within};
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
 pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
+pub use stop_signal::StopSignal;
 pub use tasks::Tasks;
 
 use klog_base::Millis;

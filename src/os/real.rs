@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
+use super::event_loops::aside;
 use super::lock::{self, FolderLock, LockError};
 use super::{Clock, Entropy};
 use klog_base::{Millis, Order as _};
@@ -80,7 +81,7 @@ impl Disk for RealDisk {
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        File::open(path)?.sync_all()
+        aside(|| File::open(path)?.sync_all())
     }
 
     fn file_system(&self, path: &Path) -> io::Result<Arc<dyn FileSystem>> {
@@ -170,11 +171,11 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
+        aside(|| self.0.sync_data())
     }
 
     fn sync_all(&self) -> io::Result<()> {
-        self.0.sync_all()
+        aside(|| self.0.sync_all())
     }
 
     fn as_fd(&self) -> Option<BorrowedFd<'_>> {

@@ -2,16 +2,22 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::StopSignal;
+use crate::event_loops::Seat;
+
 /// A set of tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Tasks {
     stopping: CancellationToken,
+    /// The state of `stopping`, without its lock.
+    is_stopping: Arc<AtomicBool>,
     running: TaskTracker,
 }
 
@@ -19,6 +25,20 @@ impl Tasks {
     /// Runs a task until it ends or the node stops. It may be dropped at any `.await`.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.spawn_boxed(Box::pin(task));
+    }
+
+    /// Like [`Tasks::spawn`], for a task that moves between event loops.
+    pub fn spawn_seated<F: Future<Output = ()> + Send + 'static>(
+        &self,
+        task: impl FnOnce(Seat) -> F,
+    ) {
+        let stop = StopSignal::new(self.stopping.clone());
+        Seat::spawn(|seat| {
+            let task = task(seat);
+            self.running.track_future(async {
+                tokio::select! { biased; () = stop => {}, () = task => {} }
+            })
+        });
     }
 
     /// tokio's code for a task is compiled once for each type of future.
@@ -69,12 +89,13 @@ impl Tasks {
     }
 
     pub fn stop(&self) {
+        self.is_stopping.store(true, Ordering::Release);
         self.stopping.cancel();
         self.running.close();
     }
 
     pub fn is_stopping(&self) -> bool {
-        self.stopping.is_cancelled()
+        self.is_stopping.load(Ordering::Acquire)
     }
 
     /// Waits for [`Tasks::stop`].

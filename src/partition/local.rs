@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use arc_swap::{ArcSwap, Guard};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
@@ -113,12 +113,19 @@ impl Partition {
 
     /// Locks the replica. Never hold the guard over an `.await`.
     pub fn replica(&self) -> MutexGuard<'_, Replica> {
-        self.replica.lock()
+        self.replica.try_lock().unwrap_or_else(|| self.wait_for_replica())
+    }
+
+    /// A holder that takes longer than an append may be waiting for the disk.
+    #[cold]
+    fn wait_for_replica(&self) -> MutexGuard<'_, Replica> {
+        let soon = self.replica.try_lock_for(Duration::from_millis(1));
+        soon.unwrap_or_else(|| klog_os::event_loops::aside(|| self.replica.lock()))
     }
 
     /// Locks the log. Never hold the guard over an `.await`.
     pub fn log(&self) -> MappedMutexGuard<'_, Log> {
-        MutexGuard::map(self.replica.lock(), |replica| &mut replica.log)
+        MutexGuard::map(self.replica(), |replica| &mut replica.log)
     }
 
     pub fn leader_epoch(&self) -> LeaderEpoch {

@@ -2,29 +2,43 @@
 //! for followers.
 
 use std::collections::HashSet;
+use std::future::poll_fn;
 use std::sync::{Arc, Weak};
+use std::task::{Poll, Waker};
 
 use parking_lot::Mutex;
-use tokio::sync::Notify;
 
 /// A parked request, or a fetch session between its requests. Any of its partitions can wake it.
 #[derive(Debug, Default)]
 pub struct Waiter {
-    wake: Notify,
-    indexes: Mutex<Vec<usize>>,
+    state: Mutex<WaiterState>,
+}
+
+#[derive(Debug, Default)]
+struct WaiterState {
+    indexes: Vec<usize>,
+    /// The task of the request that waited last.
+    task: Option<Waker>,
 }
 
 impl Waiter {
     /// Waits for the next append to one of the request's partitions. Returns the registered indexes
     /// of the partitions with new records.
     pub async fn woken(&self) -> Vec<usize> {
-        self.wake.notified().await;
-        self.take()
+        poll_fn(|context| {
+            let mut state = self.state.lock();
+            if !state.indexes.is_empty() {
+                return Poll::Ready(std::mem::take(&mut state.indexes));
+            }
+            state.task = Some(context.waker().clone());
+            Poll::Pending
+        })
+        .await
     }
 
     /// Returns the registered indexes of the partitions with new records, without waiting.
     pub fn take(&self) -> Vec<usize> {
-        std::mem::take(&mut *self.indexes.lock())
+        std::mem::take(&mut self.state.lock().indexes)
     }
 }
 
@@ -50,10 +64,13 @@ impl ParkedFetches {
     }
 
     pub fn wake(&mut self) {
-        for (waiter, index) in std::mem::take(&mut self.waiters) {
+        for (waiter, index) in self.waiters.drain(..) {
             if let Some(waiter) = waiter.upgrade() {
-                waiter.indexes.lock().push(index);
-                waiter.wake.notify_one();
+                let mut state = waiter.state.lock();
+                state.indexes.push(index);
+                let task = state.task.take();
+                drop(state);
+                task.into_iter().for_each(Waker::wake);
             }
         }
     }

@@ -46,7 +46,7 @@ impl Unacknowledged {
         if !self.replicate {
             return self.acknowledged().await;
         }
-        let done = tokio::time::timeout(timeout, self.acknowledged()).await;
+        let done = klog_os::within(timeout, std::pin::pin!(self.acknowledged())).await;
         done.unwrap_or(Err(AppendError::TimedOut))
     }
 }

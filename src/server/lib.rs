@@ -6,7 +6,6 @@ mod connection;
 mod dispatched;
 pub mod endpoints;
 mod heavy_pool;
-mod in_flight_bytes;
 pub mod listener_tls;
 pub mod loggers;
 mod node_links;
@@ -14,6 +13,7 @@ mod origin;
 mod quotas;
 pub mod reply;
 pub mod request_stats;
+mod responses;
 pub mod self_check;
 mod time_slice;
 
@@ -50,6 +50,7 @@ use klog_net::{
     MemoryPool, raise_descriptor_limit, split_descriptors,
 };
 use klog_os::Os;
+use klog_os::event_loops::Seat;
 use klog_quorum::MetadataStore;
 
 /// The longest wait for connections to end at a shutdown.
@@ -162,7 +163,9 @@ pub fn serve_listener(service: &Arc<impl Service>, listener: Arc<Listener>) {
                 connections.spawn(drop_after(pause, connection, accepting.clone()));
                 continue;
             }
-            connections.spawn(connection::serve(service.clone(), connection, accepting.clone()));
+            Seat::spawn(|seat| {
+                connections.track_future(connection::serve(service.clone(), connection, seat))
+            });
             if let Admission::AcceptedBeforePause(pause) = admission {
                 tokio::time::sleep(pause).await;
             }

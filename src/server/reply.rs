@@ -3,8 +3,6 @@
 use std::future::Future;
 use std::pin::Pin;
 
-use bytes::{BufMut, Bytes, BytesMut};
-
 use klog_os::{Chunk, FileSlice};
 use klog_wire::{EncodeError, Encoder, Piece, Request, encode_response_header};
 
@@ -85,27 +83,21 @@ pub fn frame<R: Request>(
     version: i16,
     correlation_id: i32,
 ) -> Result<Vec<Chunk>, EncodeError> {
-    let mut out = Encoder::with_capacity(256);
-    out.fields().put_i32(0);
+    let mut out = Encoder::for_frame();
     encode_response_header(R::API, version, correlation_id, &mut out);
     R::encode_response(&answer.response, version, &mut out)?;
-    let length = (out.len() - 4) as i32;
+    chunks_of(out, &answer.slots)
+}
+
+fn chunks_of(out: Encoder, slots: &[Vec<FileSlice>]) -> Result<Vec<Chunk>, EncodeError> {
     let mut chunks = Vec::new();
-    for (at, piece) in out.finish().into_iter().enumerate() {
+    for piece in out.finish_frame()? {
         match piece {
-            Piece::Bytes(bytes) if at == 0 => chunks.push(Chunk::Bytes(with_length(bytes, length))),
             Piece::Bytes(bytes) => chunks.push(Chunk::Bytes(bytes)),
             Piece::Slot { index, .. } => {
-                chunks.extend(answer.slots[index].iter().cloned().map(Chunk::File))
+                chunks.extend(slots[index].iter().cloned().map(Chunk::File))
             }
         }
     }
     Ok(chunks)
-}
-
-/// Writes the frame's length into its first four bytes.
-fn with_length(bytes: Bytes, length: i32) -> Bytes {
-    let mut bytes = bytes.try_into_mut().unwrap_or_else(|shared| BytesMut::from(&shared[..]));
-    bytes[..4].copy_from_slice(&length.to_be_bytes());
-    bytes.freeze()
 }

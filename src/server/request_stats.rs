@@ -179,7 +179,7 @@ impl RequestStats {
 
 impl ParkedRequest {
     /// Counts the request as answered.
-    pub fn answered(self, chunks: &[Chunk]) {
+    pub fn answered(&self, chunks: &[Chunk]) {
         self.stats.count_answered(self.start, self.start.at.elapsed(), length(chunks));
     }
 }
@@ -218,14 +218,14 @@ mod tests {
     }
 
     #[test]
-    fn request_is_parked_until_answered_or_dropped() {
+    fn request_is_parked_until_dropped() {
         let stats = RequestStats::new();
         let parked = || stats.api(1).map(|api| api.parked.get()).sum::<i64>();
         let start = RequestStats::start_request(&[0, 1, 0, 4]);
         let (first, second) = (stats.park(start), stats.park(start));
         assert_eq!(parked(), 2);
         first.answered(&[Chunk::Bytes(vec![0; 10].into())]);
-        drop(second);
+        drop((first, second));
         assert_eq!(parked(), 0);
         let bytes =
             |of: fn(&ApiStats) -> &Counter| stats.api(1).map(|api| of(api).get()).sum::<u64>();

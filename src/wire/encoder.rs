@@ -30,6 +30,29 @@ impl Encoder {
         Encoder { buffer: BytesMut::with_capacity(capacity), pieces: Vec::new(), sealed: 0 }
     }
 
+    /// An encoder with room for the length that [`Encoder::finish_frame`] writes.
+    pub fn for_frame() -> Encoder {
+        let mut out = Encoder::with_capacity(256);
+        out.buffer.put_i32(0);
+        out
+    }
+
+    /// The pieces of a frame.
+    ///
+    /// # Errors
+    /// The frame is longer than 2 GiB.
+    pub fn finish_frame(mut self) -> Result<Vec<Piece>, crate::EncodeError> {
+        let length = self.len() - 4;
+        let too_long = crate::EncodeError::TooLong { message: "frame", field: "body", length };
+        let length = i32::try_from(length).or(Err(too_long))?.to_be_bytes();
+        let Some(Piece::Bytes(first)) = self.pieces.first_mut() else {
+            self.buffer[..4].copy_from_slice(&length);
+            return Ok(vec![Piece::Bytes(self.buffer.freeze())]);
+        };
+        *first = [&length, &first[4..]].concat().into();
+        Ok(self.finish())
+    }
+
     /// The length so far, placeholders included.
     pub fn len(&self) -> usize {
         self.sealed + self.buffer.len()

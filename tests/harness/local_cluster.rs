@@ -3,7 +3,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use klog::os::Os;
 use tempfile::TempDir;
@@ -24,6 +24,15 @@ impl LocalCluster {
     pub fn start(nodes: usize, settings: &[&str]) -> LocalCluster {
         let data = TempDir::new().expect("a directory for the data");
         let (process, addresses) = run(&data, nodes, &["--base-port", "0"], settings);
+        LocalCluster { process, data, addresses }
+    }
+
+    /// Starts a new cluster whose nodes have one event loop each, however busy the machine is.
+    pub fn on_one_loop(nodes: usize, settings: &[&str]) -> LocalCluster {
+        let data = TempDir::new().expect("a directory for the data");
+        let mut klog = checkout::klog();
+        klog.env("TOKIO_WORKER_THREADS", "1");
+        let (process, addresses) = run_as(klog, &data, nodes, &["--base-port", "0"], settings);
         LocalCluster { process, data, addresses }
     }
 
@@ -55,11 +64,15 @@ impl LocalCluster {
         self.data.path().join(node.to_string())
     }
 
-    /// Kills the process of a node. The cluster starts it again.
-    pub fn kill(&self, node: i32) {
+    pub fn pid(&self, node: i32) -> i32 {
         let lock = self.folder(node).join(".lock");
         let holder = Os::real().disk.lock_holder(&lock).expect("the lock can be read");
-        let pid = holder.and_then(rustix::process::Pid::from_raw).expect("the node is running");
+        holder.expect("the node is running")
+    }
+
+    /// Kills the process of a node. The cluster starts it again.
+    pub fn kill(&self, node: i32) {
+        let pid = rustix::process::Pid::from_raw(self.pid(node)).expect("the node is running");
         rustix::process::kill_process(pid, rustix::process::Signal::KILL).expect("it is ours");
     }
 
@@ -102,7 +115,16 @@ impl Drop for LocalCluster {
 }
 
 fn run(data: &TempDir, nodes: usize, options: &[&str], settings: &[&str]) -> (Child, Vec<String>) {
-    let mut command = checkout::klog();
+    run_as(checkout::klog(), data, nodes, options, settings)
+}
+
+fn run_as(
+    mut command: Command,
+    data: &TempDir,
+    nodes: usize,
+    options: &[&str],
+    settings: &[&str],
+) -> (Child, Vec<String>) {
     command.args(["serve", "--cluster", &nodes.to_string(), "--data-dir"]).arg(data.path());
     command.args(options);
     for setting in settings {

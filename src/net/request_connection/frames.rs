@@ -1,10 +1,11 @@
 //! Encodes requests, and reads and decodes responses.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use bytestring::ByteString;
 use tokio::io::AsyncReadExt;
 
@@ -12,6 +13,7 @@ use super::{CloseSignal, ConnectionError, InFlightQueue, UNANSWERED_ID};
 use crate::SecurityError;
 use crate::security_error::explain;
 use crate::stream::ReadHalf;
+use klog_os::{StopSignal, with_alarm, within};
 use klog_wire::{Encoder, Piece, Request, decode_response_header, encode_request_header};
 
 /// Buffer space to reserve when no frame is partly read.
@@ -31,12 +33,15 @@ pub(super) struct Reader {
 
 impl Reader {
     pub(super) async fn run(mut self) {
-        let token = self.close_signal.token.clone();
-        let cause = tokio::select! {
-            cause = self.read_all() => cause,
-            () = token.cancelled() => ConnectionError::Closed { address: self.address.clone() },
-        };
-        self.close_signal.close(cause);
+        let signal = self.close_signal.clone();
+        with_alarm(pin!(async {
+            tokio::select! {
+                biased;
+                cause = self.read_all() => signal.close(cause),
+                () = StopSignal::new(signal.token.clone()) => {}
+            }
+        }))
+        .await;
         *self.in_flight_queue.lock() = None; // dropping the senders wakes all waiting callers
     }
 
@@ -51,22 +56,23 @@ impl Reader {
                 Ok(None) => {}
                 Err(cause) => return cause,
             }
-            match tokio::time::timeout(self.max_idle, self.read.read_buf(&mut buffer)).await {
-                Ok(Ok(0)) => return self.closed_by_broker(),
-                Ok(Ok(_)) => {}
+            let read = within(self.max_idle, pin!(self.read.read_buf(&mut buffer))).await;
+            match read {
+                Some(Ok(0)) => return self.closed_by_broker(),
+                Some(Ok(_)) => {}
                 // A broker that ends without TLS's close_notify.
-                Ok(Err(cause)) if cause.kind() == io::ErrorKind::UnexpectedEof => {
+                Some(Err(cause)) if cause.kind() == io::ErrorKind::UnexpectedEof => {
                     return self.closed_by_broker();
                 }
-                Ok(Err(cause)) if cause.kind() == io::ErrorKind::ConnectionReset => {
+                Some(Err(cause)) if cause.kind() == io::ErrorKind::ConnectionReset => {
                     return match self.closed_by_broker() {
                         ConnectionError::Closed { .. } => broken(&self.address, cause),
                         explained => explained,
                     };
                 }
-                Ok(Err(cause)) => return broken(&self.address, cause),
-                Err(_) if self.is_waiting() => {}
-                Err(_) => return ConnectionError::Closed { address: self.address.clone() },
+                Some(Err(cause)) => return broken(&self.address, cause),
+                None if self.is_waiting() => {}
+                None => return ConnectionError::Closed { address: self.address.clone() },
             }
         }
     }
@@ -93,7 +99,10 @@ impl Reader {
     /// The size is checked first, and memory is only touched as bytes arrive.
     fn whole_frame(&self, buffer: &mut BytesMut) -> Result<Option<Bytes>, ConnectionError> {
         let Some(prefix) = buffer.first_chunk::<4>() else {
-            buffer.reserve(READ_BYTES);
+            // The last response still holds the buffer, so more room would take a new one.
+            if buffer.capacity() < READ_BYTES / 4 {
+                buffer.reserve(READ_BYTES);
+            }
             return Ok(None);
         };
         let declared = i32::from_be_bytes(*prefix);
@@ -166,24 +175,19 @@ pub(super) fn encode<R: Request>(
     correlation_id: i32,
     client_id: &ByteString,
 ) -> Result<Vec<Bytes>, String> {
-    let mut out = Encoder::with_capacity(256);
+    let mut out = Encoder::for_frame();
     encode_request_header(R::API, version, correlation_id, Some(client_id), &mut out)
         .and_then(|()| request.encode(version, &mut out))
         .map_err(|cause| cause.to_string())?;
-    let mut size = BytesMut::with_capacity(4);
-    size.put_i32(
-        i32::try_from(out.len()).map_err(|_| "the request is larger than 2 GiB".to_owned())?,
-    );
-    let mut pieces = vec![size.freeze()];
-    for piece in out.finish() {
-        match piece {
-            Piece::Bytes(bytes) => pieces.push(bytes),
-            Piece::Slot { .. } => {
-                return Err("a request cannot refer to records in a file".to_owned());
-            }
-        }
-    }
-    Ok(pieces)
+    pieces_of(out)
+}
+
+fn pieces_of(out: Encoder) -> Result<Vec<Bytes>, String> {
+    let bytes = |piece| match piece {
+        Piece::Bytes(bytes) => Ok(bytes),
+        Piece::Slot { .. } => Err("a request cannot refer to records in a file".to_owned()),
+    };
+    out.finish_frame().map_err(|cause| cause.to_string())?.into_iter().map(bytes).collect()
 }
 
 /// Decodes a frame without its length: header and body.

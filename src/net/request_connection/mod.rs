@@ -159,7 +159,7 @@ impl RequestConnection {
     }
 
     pub fn is_open(&self) -> bool {
-        !self.close_signal.token.is_cancelled()
+        self.close_signal.cause.get().is_none()
     }
 
     /// The cluster's level of the feature `transaction.version` (KIP-890) when the connection was
@@ -348,7 +348,11 @@ impl PendingFrame {
         let connection = &self.connection;
         let (mut response, mut end) = (self.response, Instant::now() + timeout);
         let answered = loop {
-            let answered = tokio::time::timeout_at(end, &mut response).await;
+            let answered = tokio::select! {
+                biased;
+                answer = &mut response => Ok(answer),
+                () = klog_os::Deadline::at(end) => Err(()),
+            };
             let paused_until = *connection.paused_until.lock();
             match paused_until.map(|until| until + timeout) {
                 Some(later) if answered.is_err() && later > end => end = later,

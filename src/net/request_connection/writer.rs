@@ -42,7 +42,7 @@ impl Writer {
             // A broker closes the connection after it has refused a login: the refusal counts.
             biased;
             written = self.write_all() => written,
-            () = token.cancelled() => Ok(()),
+            () = klog_os::StopSignal::new(token) => Ok(()),
         };
         let closed = || ConnectionError::Closed { address: self.address.clone() };
         self.close_signal.close(written.err().unwrap_or_else(closed));
@@ -127,9 +127,13 @@ impl Writer {
 async fn write_pieces(write: &mut WriteHalf, pieces: &mut Vec<Bytes>) -> io::Result<()> {
     let mut first = 0;
     while first < pieces.len() {
-        let slices: Vec<IoSlice<'_>> =
-            pieces[first..].iter().take(WRITE_PIECES).map(|p| IoSlice::new(p)).collect();
-        let mut written = write.write_vectored(&slices).await?;
+        let mut written = match &pieces[first..] {
+            [one] => write.write(one).await?,
+            rest => {
+                let slices = rest.iter().take(WRITE_PIECES).map(|piece| IoSlice::new(piece));
+                write.write_vectored(&slices.collect::<Vec<_>>()).await?
+            }
+        };
         if written == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }

@@ -1,6 +1,8 @@
 //! Waits for data for a fetch.
 
+use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::Poll;
 
 use tokio::time::Instant;
 
@@ -12,9 +14,12 @@ use super::{
     watch,
 };
 use crate::Node;
+use klog_os::Deadline;
 use klog_partition::FetchPlan;
 use klog_server::Answer;
 use klog_wire::fetch::FetchResponse;
+
+const FEW_PARTITIONS: usize = 16;
 
 /// Waits for data. `sizes` has the bytes of each partition, if they are watched since these were
 /// read.
@@ -63,12 +68,26 @@ pub async fn park(
                 return answer(&node, &plan, fetched, &options);
             }
         }
+        // The connection polls its responses when the node stops.
+        let stopping = poll_fn(|_| match node.tasks.is_stopping() {
+            true => Poll::Ready(()),
+            false => Poll::Pending,
+        });
         tokio::select! {
+            biased;
             woken_by = changes.woken() => {
                 indexes = node.fetch_sessions.add_changed(&mut plan, woken_by);
             }
-            () = tokio::time::sleep_until(options.deadline) => {}
-            () = node.tasks.stopping() => {}
+            () = Deadline::at(options.deadline) => {}
+            () = stopping => {}
+        }
+        // Any record completes such a request, so one read is enough.
+        if options.min_bytes <= 1 && !indexes.is_empty() && plan.partitions.len() <= FEW_PARTITIONS
+        {
+            let (fetched, first) = collect(&node, &mut plan, &options);
+            if first.is_empty() && is_complete(&fetched, &plan, &options) {
+                return answer(&node, &plan, fetched, &options);
+            }
         }
     }
 }

@@ -9,4 +9,5 @@ mod cases;
 mod counts;
 mod profile;
 mod profiled_broker;
+mod replication;
 mod specs;

@@ -31,6 +31,7 @@ mod repair;
 mod round_trip;
 mod serve;
 mod serve_cluster;
+mod serve_loops;
 mod share;
 mod simulate;
 mod tables;

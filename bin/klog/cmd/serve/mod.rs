@@ -38,6 +38,7 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     if let Some(nodes) = args.cluster {
         return runtime.block_on(cluster::run(&args, log, nodes));
     }
+    klog_os::event_loops::enable(runtime.metrics().num_workers());
     environment::warn_if_ignored(&args);
     let neighbours = runtime.block_on(neighbours::find(&args))?;
     let served = run_node(&args, &neighbours, loggers, &runtime);
