@@ -20,8 +20,12 @@ const TOPIC: &str = "t";
 const KLOG: [Program; 3] = [Program::Klog; 3];
 const REBALANCE: (&str, &str) = ("leader.imbalance.check.interval.seconds", "1");
 /// A lost machine closes no connection. With its defaults, librdkafka waits a minute for a response.
-const NOTICES_SILENCE: [&str; 2] =
-    ["socket.timeout.ms=1000", "topic.metadata.refresh.interval.ms=250"];
+/// The short timeout also closes connections to healthy leaders, and each round doubles their backoff.
+const NOTICES_SILENCE: [&str; 3] = [
+    "socket.timeout.ms=1000",
+    "reconnect.backoff.max.ms=500",
+    "topic.metadata.refresh.interval.ms=250",
+];
 
 /// A process that ends with the test.
 struct Running(Child);
