@@ -128,7 +128,7 @@ fn not_json(error: serde_json::Error) -> Mismatch {
 
 pub(super) fn is_deeper(bytes: &[u8], levels: usize) -> bool {
     let mut depth = 0usize;
-    bytes.len() > levels
+    memchr::memchr2_iter(b'[', b'{', bytes).nth(levels).is_some()
         && marked(bytes).any(|(byte, is_quoted)| {
             match byte {
                 b'[' | b'{' if !is_quoted => depth += 1,
@@ -187,8 +187,21 @@ pub(super) fn schema_value(format: Format, text: &str) -> Result<serde_json::Val
 /// Those of [`checked`].
 pub fn append_compact(bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
     checked(bytes)?;
-    let kept = marked(bytes).filter(|(byte, is_quoted)| *is_quoted || !byte.is_ascii_whitespace());
-    out.extend(kept.map(|(byte, _)| byte));
+    let (mut kept_from, mut at, mut is_quoted) = (0, 0, false);
+    while at < bytes.len() {
+        match bytes[at] {
+            b'"' => is_quoted = !is_quoted,
+            b'\\' => at += 1,
+            // Valid JSON has no other bytes this low outside of strings.
+            ..=b' ' if !is_quoted => {
+                out.extend_from_slice(&bytes[kept_from..at]);
+                kept_from = at + 1;
+            }
+            _ => {}
+        }
+        at += 1;
+    }
+    out.extend_from_slice(&bytes[kept_from..]);
     Ok(())
 }
 

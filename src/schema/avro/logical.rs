@@ -163,14 +163,17 @@ impl Decimal {
     /// Appends a JSON number.
     pub fn write(&self, out: &mut Vec<u8>) {
         let sign = if self.unscaled.sign() == Sign::Minus { "-" } else { "" };
-        let digits = self.unscaled.magnitude().to_string();
+        let magnitude = self.unscaled.magnitude();
+        let digits =
+            u64::try_from(magnitude).map_or_else(|_| magnitude.to_string(), |it| it.to_string());
         // Writing to memory cannot fail.
         let _ = match usize::try_from(self.scale) {
             Ok(0) => write!(out, "{sign}{digits}"),
             Ok(scale @ ..=MAX_DIGITS) => {
-                let padded = format!("{digits:0>width$}", width = scale + 1);
-                let (whole, fraction) = padded.split_at(padded.len() - scale);
-                write!(out, "{sign}{whole}.{fraction}")
+                out.extend_from_slice(sign.as_bytes());
+                out.resize(out.len() + (scale + 1).saturating_sub(digits.len()), b'0');
+                out.extend_from_slice(digits.as_bytes());
+                return out.insert(out.len() - scale, b'.');
             }
             _ => write!(out, "{sign}{digits}e{}", -i128::from(self.scale)),
         };
