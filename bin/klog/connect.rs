@@ -52,7 +52,7 @@ impl Properties {
         let mut entries = match args.command_config.as_ref().or(profile.as_ref()) {
             None => Vec::new(),
             Some(path) => {
-                let bytes = std::fs::read(path)
+                let bytes = profile::read(path)
                     .with_context(|| format!("cannot read {}", path.display()))
                     .hint("--command-config takes a Java properties file")?;
                 let text = decode_properties(&bytes)

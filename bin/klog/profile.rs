@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use crate::exit::{Hint as _, usage};
 use klog_base::Order as _;
@@ -53,4 +54,18 @@ pub fn names(folder: &Path) -> Vec<String> {
     let mut names: Vec<String> = files.filter_map(name).collect();
     names.order();
     names
+}
+
+/// Reads a file of properties. Some commands gather their properties twice, and a pipe would then be empty.
+pub fn read(path: &Path) -> std::io::Result<Vec<u8>> {
+    static PIPES: Mutex<Vec<(PathBuf, Vec<u8>)>> = Mutex::new(Vec::new());
+    let mut pipes = PIPES.lock().expect("no holder panics");
+    if let Some((_, bytes)) = pipes.iter().find(|(known, _)| known == path) {
+        return Ok(bytes.clone());
+    }
+    let bytes = std::fs::read(path)?;
+    if !path.is_file() {
+        pipes.push((path.to_owned(), bytes.clone()));
+    }
+    Ok(bytes)
 }

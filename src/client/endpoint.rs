@@ -6,13 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex as SyncMutex;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
+use super::cluster::Cluster;
 use super::config::ClientConfig;
 use super::error::ConnectionError;
 use super::outage::OutageReporter;
 use super::random::backoff;
+use super::route::check_route;
 use klog_base::with_causes;
 use klog_net::RequestConnection;
 
@@ -32,6 +34,8 @@ struct Failures {
     count: u32,
     retry_at: Option<Instant>,
     outage: OutageReporter,
+    /// Failures of a login, a tunnel or a route, which say more than "does not answer".
+    refusals: OutageReporter,
 }
 
 impl Endpoint {
@@ -55,12 +59,14 @@ impl Endpoint {
     }
 
     /// The open connection, or a new one. After a failure, waits for the backoff first.
+    /// `cluster` has the id that a new connection must confirm.
     ///
     /// # Errors
     /// Why the connection failed.
     pub(super) async fn connection(
         &self,
         config: &ClientConfig,
+        cluster: &watch::Sender<Arc<Cluster>>,
     ) -> Result<Arc<RequestConnection>, ConnectionError> {
         if let Some(connection) = self.usable() {
             return Ok(connection);
@@ -72,9 +78,14 @@ impl Endpoint {
         if let Some(at) = failures.retry_at {
             tokio::time::sleep_until(at).await;
         }
-        match self.connect(config, &mut failures.outage).await {
+        let connected = async {
+            let connection = self.connect(config, &mut failures.outage).await?;
+            let cluster = cluster.borrow().clone();
+            Box::pin(check_route(&connection, config, &cluster)).await.map(|()| connection)
+        };
+        match connected.await {
             Ok(connection) => {
-                if failures.outage.end() {
+                if failures.outage.end() || failures.refusals.end() {
                     tracing::warn!("{} answers again", self.address);
                 }
                 *failures = Failures::default();
@@ -88,8 +99,14 @@ impl Endpoint {
                 failures.count += 1;
                 failures.retry_at = Some(Instant::now() + pause);
                 tracing::debug!(address = self.address, %cause, "cannot connect");
-                if self.logs_outages && failures.outage.should_report(Instant::now(), Duration::MAX)
-                {
+                let reporter = match &cause {
+                    ConnectionError::Connect { cause, .. } if cause.get_ref().is_some() => {
+                        failures.outage.end();
+                        &mut failures.refusals
+                    }
+                    _ => &mut failures.outage,
+                };
+                if self.logs_outages && reporter.should_report(Instant::now(), Duration::MAX) {
                     tracing::warn!("{}; retrying", with_causes(&cause));
                 }
                 Err(cause)

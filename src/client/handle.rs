@@ -463,7 +463,7 @@ impl ClientShared {
 
     async fn open(&self, endpoint: &Endpoint) -> Result<Arc<RequestConnection>, ConnectionError> {
         tokio::select! {
-            opened = endpoint.connection(&self.config) => opened,
+            opened = endpoint.connection(&self.config, &self.cluster) => opened,
             () = self.closed.cancelled() => {
                 Err(ConnectionError::Closed { address: endpoint.address().to_owned() })
             }

@@ -46,6 +46,7 @@ mod partitioner;
 mod producer;
 mod random;
 mod record;
+mod route;
 mod runtime;
 mod share;
 mod subscription;

@@ -29,8 +29,8 @@ pub(crate) struct Keytab {
 }
 
 impl Identity {
-    /// `property` looks up the keys `sasl.kerberos.*`, which override the JAAS options. `None` if a
-    /// keytab is the only source and has no principal.
+    /// `property` looks up the keys `sasl.kerberos.*`, which override the JAAS options. `None` without
+    /// a source of tickets: the cache, or a keytab with a principal.
     pub fn new(
         jaas: Option<&JaasLogin>,
         property: &dyn Fn(&str) -> Option<String>,
@@ -45,7 +45,7 @@ impl Identity {
         });
         let uses_keytab =
             property(KEYTAB).is_some() || switch("useKeyTab").unwrap_or(path.is_some());
-        let uses_cache = !uses_keytab || switch("useTicketCache") == Some(true);
+        let uses_cache = switch("useTicketCache").unwrap_or(!uses_keytab);
         let keytab =
             principal.clone().filter(|_| uses_keytab).map(|principal| Keytab { path, principal });
         let service = property(SERVICE_NAME).or(option("serviceName")).unwrap_or("kafka".into());

@@ -73,6 +73,10 @@ pub enum MirrorError {
     )]
     WouldExpire { topic: TopicName, retention_ms: i64 },
     #[error(
+        "the target may delete old records of topic {topic} at once: it hides its retention.ms"
+    )]
+    MayExpire { topic: TopicName },
+    #[error(
         "the target would delete records of {}: they exceed its retention.bytes of {retention_bytes}",
         named(partition)
     )]
@@ -142,6 +146,7 @@ impl MirrorError {
             | E::BatchTooLarge { topic, .. }
             | E::TopicRefused { topic, .. }
             | E::Schemas { topic, .. }
+            | E::MayExpire { topic }
             | E::WouldExpire { topic, .. } => {
                 Some(topic).filter(|it| !it.starts_with("__klog_mirror-"))
             }

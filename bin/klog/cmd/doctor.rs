@@ -79,7 +79,7 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// -X is not repeated in the findings' commands: it may hold a password.
+/// The findings' commands repeat -X only for the way to the cluster: other values may be passwords.
 fn wording(client: &ClientArgs) -> Wording {
     // The variable ranks below a file; as -b it would outrank the file.
     let is_typed = std::env::args_os().any(|word| names_servers(&word));
@@ -87,11 +87,17 @@ fn wording(client: &ClientArgs) -> Wording {
         true => format!(" -b {}", quoted(client.bootstrap_server.join(","))),
         false => String::new(),
     };
-    let properties = match (&client.command_config, &client.profile) {
+    let mut properties = match (&client.command_config, &client.profile) {
         (Some(file), _) => format!(" --command-config {}", quoted(file)),
         (None, Some(name)) => format!(" --profile {}", quoted(name)),
         (None, None) => String::new(),
     };
+    for (name, value) in &client.properties {
+        if ["klog.address.map", "klog.proxy"].contains(&name.as_str()) {
+            let value = if value.contains('@') { "URL" } else { value };
+            properties += &format!(" -X {}", quoted(format!("{name}={value}")));
+        }
+    }
     Wording { servers, properties, time: |ms| local_time(Some(ms)), protocol_hint }
 }
 

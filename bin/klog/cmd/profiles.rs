@@ -124,7 +124,9 @@ fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
     // The last value of a key counts.
     for (key, mut value) in BTreeMap::from_iter(entries) {
         // The profile is used in other directories too.
-        if (key.ends_with(".location") || key.ends_with(".file")) && Path::new(&value).exists() {
+        if [".location", ".file", ".keytab"].iter().any(|end| key.ends_with(end))
+            && Path::new(&value).exists()
+        {
             value = std::path::absolute(&value)?.to_string_lossy().into_owned();
         }
         // A separator within an unknown key would turn it into another property.

@@ -41,6 +41,10 @@ pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Ve
     let protocol = protocol
         .and_then(|(_, value)| Protocol::parse(unquoted(&placeholders.fill(value).ok()?)).ok());
     let (mut accepted, mut foreign, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+    let has = |key: &str| entries.iter().any(|(name, _)| name == key);
+    let mut has_open_jaas = entries.iter().any(|(name, value)| {
+        name == "sasl.jaas.config" && value.contains("LoginModule") && !value.contains(';')
+    });
     for (name, value) in entries.iter().filter(|(name, _)| !name.starts_with("config.providers")) {
         let filled = placeholders.fill(value);
         match usage(role, name, filled.as_ref().unwrap_or(value), protocol) {
@@ -49,7 +53,25 @@ pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Ve
                 problems.push(PropertyError::BadValue { name, value, wanted: "filled in" });
             }
             Usage::Accepted(value) => accepted.push((name.clone(), value)),
+            Usage::Ignored(_)
+                if name == "sasl.kerberos.kinit.cmd" && !has("sasl.kerberos.keytab") =>
+            {
+                tracing::warn!(
+                    "klog does not run `{name}`; without a keytab it uses the ticket that `klist` shows"
+                );
+            }
             Usage::Ignored(why) => tracing::debug!("ignored in the properties file: {why}"),
+            // Without these options, the login would use the machine's default identity.
+            Usage::Foreign if has_open_jaas && !name.contains('.') => {
+                has_open_jaas = false;
+                let wanted =
+                    "ended by `;`, with a backslash at the end of each line that continues";
+                problems.push(bad_value("sasl.jaas.config", HIDDEN, wanted));
+            }
+            // Such a line may be a password that an editor has wrapped.
+            Usage::Foreign if value.trim_matches('=').is_empty() && !name.contains('.') => {
+                foreign.push("a line without a value");
+            }
             Usage::Foreign => foreign.push(name.as_str()),
             Usage::Refused(why) => problems.push(why),
         }

@@ -108,9 +108,9 @@ impl SecurityProperties {
 
     /// The login in the JAAS file of Kafka's tools, if the properties have no credentials.
     fn login_of_jaas_file(&self, entries: &[Entry]) -> Result<Option<JaasLogin>, PropertyError> {
-        let has_principal = entries.iter().any(|(name, _)| name == PRINCIPAL);
+        let has_keytab = entries.iter().any(|(name, _)| name == "sasl.kerberos.keytab");
         let module = match self.mechanism {
-            _ if self.is_iam || self.password.is_some() || has_principal => return Ok(None),
+            _ if self.is_iam || self.password.is_some() || has_keytab => return Ok(None),
             Some(SaslMechanism::OAuthBearer) => return Ok(None),
             Some(mechanism) => mechanism.login_module(),
             None => LoginModule::Kerberos,
@@ -157,7 +157,15 @@ impl SecurityProperties {
         };
         if fits_kerberos && self.mechanism.is_none() {
             let property = |key: &str| Some(entries.iter().rfind(|it| it.0 == key)?.1.clone());
-            let wanted = "set for a keytab, unless sasl.jaas.config has a principal";
+            if jaas.is_none()
+                && property(PRINCIPAL).is_none()
+                && klog_kerberos::java_option("java.security.auth.login.config").is_some()
+            {
+                tracing::warn!(
+                    "the JAAS file of KAFKA_OPTS has no Kerberos login in a section KafkaClient; klog uses the ticket that `klist` shows"
+                );
+            }
+            let wanted = "set for a keytab, unless sasl.jaas.config has a principal; useTicketCache=false needs a keytab";
             let identity = Identity::new(jaas.as_ref(), &property)
                 .ok_or_else(|| bad_value(PRINCIPAL, HIDDEN, wanted))?;
             security.kerberos = Some(Arc::new(Initiator::new(identity)));

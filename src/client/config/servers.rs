@@ -45,11 +45,11 @@ fn server(text: &str) -> Result<String, Expected> {
         _ => (rest, ""),
     };
     let port = match port {
-        "" if rest.ends_with(':') => return Err("a port behind the colon"),
+        "" if rest.ends_with(':') => return Err("a port after the colon"),
         "" => PORT,
         port => match port.parse::<u16>() {
             Ok(port) if port > 0 => port,
-            _ => return Err("a port from 1 to 65535 behind the colon"),
+            _ => return Err("a port from 1 to 65535 after the colon"),
         },
     };
     let is_name = |c: char| c.is_alphanumeric() || "-._%:[]".contains(c);

@@ -31,7 +31,10 @@ pub(super) async fn run_offset_task(shared: Arc<GroupShared>) {
             (retry_at, failures) = match fetch_start_offsets(&shared).await {
                 Ok(()) => (None, 0),
                 Err(cause) => {
-                    tracing::debug!(%cause, "cannot fetch committed offsets");
+                    match failures == 0 && !cause.retriable() && cause.code().is_none() {
+                        true => tracing::warn!(%cause, "cannot fetch committed offsets; retrying"),
+                        false => tracing::debug!(%cause, "cannot fetch committed offsets"),
+                    }
                     shared.end_if_refused(&cause);
                     (Some(shared.retry_at(failures)), failures + 1)
                 }
@@ -45,6 +48,7 @@ pub(super) async fn run_offset_task(shared: Arc<GroupShared>) {
             // A short limit, because new partitions may be waiting for their committed offsets.
             let within = shared.client.config().request_timeout.min(Duration::from_secs(5));
             if let Err(cause) = commit(&shared, within).await {
+                let cause = klog_base::with_causes(&cause);
                 tracing::warn!(%cause, "cannot commit offsets; the next commit tries again");
             }
         }

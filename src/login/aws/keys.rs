@@ -33,16 +33,16 @@ impl KeyChain<'_> {
         if variable("AWS_ACCESS_KEY_ID").is_some() {
             return of_variables();
         }
-        if let Some((file, arn)) =
-            variable("AWS_WEB_IDENTITY_TOKEN_FILE").zip(variable("AWS_ROLE_ARN"))
-        {
+        if let Some(file) = variable("AWS_WEB_IDENTITY_TOKEN_FILE") {
+            let lacking = || unusable("AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN is not set");
+            let arn = variable("AWS_ROLE_ARN").ok_or_else(lacking)?;
             let role =
                 IamRole { arn, session_name: variable("AWS_ROLE_SESSION_NAME"), external_id: None };
             return self.sts.assume_with_web_identity(&role, file).await;
         }
         let mut signs = [KEY_PARTS[0], "role_arn", "credential_process"].into_iter().chain(SIGN_ON);
         let has_default = signs.any(|key| self.profiles.get("default", key).is_some());
-        match variable("AWS_PROFILE").as_deref().or(has_default.then_some("default")) {
+        match AwsProfiles::selected().as_deref().or(has_default.then_some("default")) {
             Some(name) => self.of_profile(name, 0).await,
             None => self.of_machine().await,
         }

@@ -97,7 +97,7 @@ impl IamLogin {
     async fn key(&self, dialer: &Dialer) -> Fetched {
         let profiles = AwsProfiles::read().await?;
         let region = self.region.get_or_init(|| {
-            let profile = self.profile.clone().or_else(|| variable("AWS_PROFILE"));
+            let profile = self.profile.clone().or_else(AwsProfiles::selected);
             let of_profile = profiles.get(profile.as_deref().unwrap_or("default"), "region");
             let of_variables = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION"));
             self.bootstrap_region.clone().or(of_variables).or(of_profile)

@@ -20,19 +20,29 @@ impl AwsProfiles {
         Ok(profiles)
     }
 
+    /// The profile that the environment selects.
+    pub fn selected() -> Option<String> {
+        let set = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+        set("AWS_PROFILE").or(set("AWS_DEFAULT_PROFILE"))
+    }
+
     fn add(&mut self, text: &str) {
         // The lines of a nested setting, such as `s3`, are indented more than its key.
         let (mut profile, mut nested_below) = ("", usize::MAX);
-        for line in text.lines().filter(|line| !line.trim_start().starts_with(['#', ';'])) {
+        for line in
+            text.split(['\r', '\n']).filter(|line| !line.trim_start().starts_with(['#', ';']))
+        {
             let indent = line.len() - line.trim_start().len();
             if let Some((name, _)) = line.trim().strip_prefix('[').and_then(|it| it.split_once(']'))
             {
                 profile = name.trim().trim_start_matches("profile ").trim().trim_matches('"');
                 nested_below = usize::MAX;
             } else if let Some((key, value)) =
-                line.split_once('=').filter(|_| indent <= nested_below)
+                line.split_once(['=', ':']).filter(|_| indent <= nested_below)
             {
-                let value = value.split(" #").next().unwrap_or_default().trim();
+                let comment =
+                    [" #", "\t#", " ;", "\t;"].iter().filter_map(|it| value.find(it)).min();
+                let value = value[..comment.unwrap_or(value.len())].trim();
                 nested_below = if value.is_empty() { indent } else { usize::MAX };
                 self.0.push([profile.to_owned(), key.trim().to_lowercase(), value.to_owned()]);
             }
@@ -51,7 +61,7 @@ fn profiles_skip_comments_and_nested_settings() {
     profiles.add(
         "[profile a] # x\r\nRegion = one # y\r\n;region=no\r\ns3 =\r\n  region = no\r\nk=old\r\n",
     );
-    profiles.add("[sso-session a]\nregion=no\n[a]\n  k = new=\n");
+    profiles.add("[sso-session a]\nregion=no\n[a]\n  k: new=\t; z\r");
     assert_eq!(profiles.get("a", "region").as_deref(), Some("one"));
     assert_eq!(profiles.get("a", "k").as_deref(), Some("new="));
     assert_eq!(profiles.get("default", "k"), None);

@@ -1,7 +1,7 @@
 //! Compares the configs of a target's topics with those of the source, and suspends compaction for
 //! records without a key, which a compacted topic refuses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::TopicName;
 use klog_client::{ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource};
@@ -18,6 +18,9 @@ use crate::topic::{Topic, now_ms};
 const KEEP_ALL: [(&str, &str); 3] =
     [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
 
+/// Kafka's default.
+const DEFAULT_RETENTION_MS: i64 = 7 * 86_400_000;
+
 /// The limits of a topic on the target.
 #[derive(Clone, Copy)]
 pub struct Limits {
@@ -26,13 +29,17 @@ pub struct Limits {
     pub retention_ms: Option<i64>,
     /// The same for the size of a partition.
     pub retention_bytes: Option<u64>,
+    /// Whether the target hides the configs of a topic that this run has not created.
+    is_unknown: bool,
 }
 
 impl Limits {
     pub fn check_age(&self, topic: &TopicName, batches: &[Batch]) -> Result<(), MirrorError> {
-        let Some(retention_ms) = self.retention_ms else { return Ok(()) };
+        let assumed = self.is_unknown.then_some(DEFAULT_RETENTION_MS);
+        let Some(retention_ms) = self.retention_ms.or(assumed) else { return Ok(()) };
         let expired = 0..now_ms().saturating_sub(retention_ms);
         match batches.iter().any(|batch| expired.contains(&batch.header().max_timestamp)) {
+            true if self.is_unknown => Err(MirrorError::MayExpire { topic: topic.clone() }),
             true => Err(MirrorError::WouldExpire { topic: topic.clone(), retention_ms }),
             false => Ok(()),
         }
@@ -58,6 +65,7 @@ impl Writer {
     pub(super) async fn read_configs(
         &mut self,
         topics: &[Topic],
+        existing: &BTreeSet<TopicName>,
         job: &MirrorJob,
     ) -> Result<(), MirrorError> {
         let all = configs_of(&self.leaders).await?;
@@ -114,12 +122,16 @@ impl Writer {
             let retention_ms = limit("retention.ms");
             let retention_bytes = limit("retention.bytes").map(i64::unsigned_abs);
             let batch_bytes = of_target("max.message.bytes").and_then(|it| it.parse().ok());
+            let is_foreign =
+                self.limits.get(name).map_or(existing.contains(name), |it| it.is_unknown);
+            let is_unknown = is_foreign && !all.contains_key(name) && !job.accept_loss;
             self.limits.insert(
                 name.clone(),
                 Limits {
                     batch_bytes: batch_bytes.unwrap_or(usize::MAX),
                     retention_ms,
                     retention_bytes,
+                    is_unknown,
                 },
             );
         }

@@ -111,6 +111,7 @@ impl Writer {
     ) -> Result<Positions, MirrorError> {
         let (names, on_note) = (names(topics), &*job.on_note);
         self.leaders.refresh(&names).await?;
+        let existing = self.leaders.topics.keys().cloned().collect();
         // A topic with other records must not even get more partitions.
         let mut extents = self.leaders.extents().await?;
         topics.iter().try_for_each(|topic| self.check_topic(topic, &extents))?;
@@ -118,7 +119,7 @@ impl Writer {
             self.leaders.refresh(&names).await?;
             extents = self.leaders.extents().await?;
         }
-        self.read_configs(topics, job).await?;
+        self.read_configs(topics, &existing, job).await?;
         let (mut entries, mut unchecked) = (Vec::new(), Vec::new());
         for topic in topics {
             self.check_topic(topic, &extents)?;

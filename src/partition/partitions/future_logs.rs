@@ -265,7 +265,7 @@ impl Partitions {
                 Some(dir)
             }
             Err(error) => {
-                tracing::error!(%partition, error = %with_causes(&error), "cannot finish to move a partition to another log directory");
+                tracing::error!(%partition, error = %with_causes(&error), "cannot finish moving a partition to another log directory");
                 None
             }
         }

@@ -26,8 +26,7 @@ impl Tiering {
         }
         self.spawn(async move {
             if let Err(error) = replica.begin(position, local_start).await {
-                replica
-                    .report(&error, "the follower cannot begin behind the records in the bucket");
+                replica.report(&error, "the follower cannot begin after the records in the bucket");
             }
             replica.tier.is_beginning.store(false, Release);
         });
@@ -105,7 +104,7 @@ impl TieredReplica {
                 let begun = replica.log.begin_behind_bucket(start, snapshot.as_deref(), now);
                 self.partition.truncated(replica);
                 begun.and_then(|()| set_uploaded(&mut replica.log, start, token))?;
-                tracing::info!(partition = %self.partition.id, %start, "the follower begins behind the records in the bucket");
+                tracing::info!(partition = %self.partition.id, %start, "the follower begins after the records in the bucket");
             }
             Ok::<_, StorageError>(())
         })

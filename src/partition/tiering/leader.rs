@@ -86,7 +86,7 @@ impl TieredReplica {
                 let begun = replica.log.begin_behind_bucket(end, None, now);
                 self.partition.truncated(replica);
                 begun.and_then(|()| replica.log.begin_epoch(epoch))?;
-                tracing::info!(partition = %self.partition.id, %end, "the empty log continues behind the records in the bucket");
+                tracing::info!(partition = %self.partition.id, %end, "the empty log continues after the records in the bucket");
             }
             replica.log.set_bucket_opened_in(epoch);
             Ok::<_, StorageError>(())

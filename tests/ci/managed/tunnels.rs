@@ -42,6 +42,19 @@ fn broker_and_registry_are_reached_in_each_way() {
 }
 
 #[test]
+fn advertised_address_of_another_cluster_gets_no_request() {
+    let ((local, _data), data) = (harness::server::fresh(), tempfile::tempdir().unwrap());
+    let remote = Server::start_with(data.path(), &["--advertise", &local.address]);
+    local.produce("t", "local\n");
+    let map = format!("klog.address.map={}={}", local.address, remote.address);
+    remote.klog(["produce", "t", "-X", &map]).write_stdin("remote\n").assert().success();
+    let limits = ["-X", "delivery.timeout.ms=3000", "-X", "request.timeout.ms=2000"];
+    remote.klog(["produce", "t"]).args(limits).write_stdin("astray\n").assert().failure();
+    remote.klog(["topics", "delete", "t", "--yes", "--timeout", "2s"]).output().unwrap();
+    assert_eq!(local.output_of(["consume", "t", "-e"]), "local\n");
+}
+
+#[test]
 fn issuer_is_reached_through_the_proxy() {
     let (cloud, gateway, proxy) = (Cloud::start(Vec::new()), Gateway::start(), bastion::start());
     let (broker, issuer) = (&gateway.address, hidden(&cloud.address));

@@ -53,7 +53,7 @@ fn new_replica_copies_only_the_local_part() {
         until("the new replica leads", || Some(nodes.leader()).filter(|it| *it != first)),
         second
     );
-    nodes.until_logged(second, "the follower begins behind the records in the bucket");
+    nodes.until_logged(second, "the follower begins after the records in the bucket");
     let copied = logs_below(&nodes.dir(second).join("t-0"));
     assert!(copied[0].ends_with("00000000000000000380.log") && copied.len() == 2, "{copied:?}");
     assert_eq!(nodes.klog("consume t -e").text(), lines(0..400));
@@ -83,7 +83,7 @@ fn kills_pauses_and_outages_lose_no_record() {
     until_mostly_remote(&nodes, nodes.leader());
     start_peer(&mut nodes, killed);
     nodes.until_listening(killed);
-    nodes.until_logged(killed, "the follower begins behind the records in the bucket");
+    nodes.until_logged(killed, "the follower begins after the records in the bucket");
     nodes.until_healthy();
 
     // A leader with waiting uploads is paused, and replaced during an outage.

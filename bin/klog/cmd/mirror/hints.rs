@@ -81,6 +81,7 @@ fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
         E::BatchTooLarge { topic, .. } => format!(
             "`klog topics alter {topic} -c max.message.bytes=N{there}` allows larger batches"
         ),
+        E::MayExpire { .. } => "allow describe-configs on the topic, or check its retention yourself and add --accept-loss".into(),
         E::WouldExpire { topic, .. } => keep(topic, "retention.ms"),
         E::WouldOverflow { partition: (topic, _), .. } => keep(topic, "retention.bytes"),
         E::NoTopics => "check --from, --exclude and the user's ACLs".into(),
