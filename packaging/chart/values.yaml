@@ -32,7 +32,7 @@ external:
   firstNodePort: 30094
   annotations: {}
 
-# Broker keys, such as `log.retention.hours: 24`. They override those of the chart.
+# Broker keys, such as `log.retention.hours: 24`. They override those of the chart; super.users adds to them.
 config: {}
 
 resources:

@@ -23,6 +23,23 @@
 {{- if or (ne (mod .Values.controllers 2) 1) (lt (int .Values.replicas) (int .Values.controllers)) }}
 {{- fail "controllers must be odd, and at most replicas" }}
 {{- end }}
+{{- $known := list "image" "replicas" "controllers" "storage" "security" "external" "config" "resources" "antiAffinity" "nodeSelector" "tolerations" "podAnnotations" "podSecurityContext" "global" "enabled" }}
+{{- range keys .Values }}
+{{- if not (has . $known) }}
+{{- fail (printf "the chart has no value %s; `helm show values` lists the values" .) }}
+{{- end }}
+{{- end }}
+{{- range keys (omit .Values.storage "size" "className") }}
+{{- fail (printf "the chart has no value storage.%s, only size and className" .) }}
+{{- end }}
+{{- range $key, $value := .Values.config }}
+{{- if kindIs "map" $value }}
+{{- fail (printf "config.%s is nested; with --set, escape the dots: 'config.log\\.retention\\.hours=24'" $key) }}
+{{- end }}
+{{- if has $key (list "log.dirs" "log.dir" "metadata.log.dir" "node.id" "broker.id" "process.roles") }}
+{{- fail (printf "config cannot set %s: each pod has its node's id and data on its volume" $key) }}
+{{- end }}
+{{- end }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "klog/controllers" "" }}
 {{- if and $installed (ne $installed (toString .Values.controllers)) }}
 {{- fail (printf "controllers cannot change: the cluster has %s" $installed) }}
@@ -61,7 +78,7 @@ sasl.enabled.mechanisms: PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
 listener.name.{{ . }}.plain.sasl.jaas.config: org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="${dir:/etc/klog/logins:admin-password}";
 {{- end }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: User:admin;User:CN=klog-node
+super.users: {{ list "User:admin" "User:CN=klog-node" (get .Values.config "super.users") | compact | join ";" | quote }}
 klog.metrics.ssl.listener: CLIENTS
 klog.metrics.token.file: /etc/klog/logins/metrics-token
 {{- end }}

@@ -6,7 +6,7 @@ metadata:
   labels: {{ include "klog.labels" . }}
 data:
   klog.yaml: |
-    {{- range $key, $value := mergeOverwrite (include "klog.config" . | fromYaml) .Values.config }}
+    {{- range $key, $value := mergeOverwrite (include "klog.config" . | fromYaml) (omit .Values.config (ternary "" "super.users" .Values.security.anonymous)) }}
     {{ $key }}: {{ toJson $value }}
     {{- end }}
   start: |
