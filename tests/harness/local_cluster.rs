@@ -15,7 +15,7 @@ use crate::wait::until;
 pub struct LocalCluster {
     process: Child,
     data: TempDir,
-    /// The address of each node.
+    /// The addresses of the nodes, in the order of their starts.
     pub addresses: Vec<String>,
 }
 

@@ -4,6 +4,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use klog::wire::fetch::FetchRequest;
+use klog::wire::metadata::MetadataRequest;
 use rustix::process::{Pid, Signal, kill_process};
 
 use harness::local_cluster::LocalCluster;
@@ -33,7 +34,10 @@ fn leader_makes_at_most_14_system_calls_per_record() {
     create.args(["topics", "create", "t", "-b", &cluster.bootstrap()]);
     assert!(create.output().unwrap().status.success());
     let leader = cluster.leader_in_sync("t");
-    let address = &cluster.addresses[leader as usize - 1];
+    let brokers = Raw::connect(&cluster.addresses[0]).call(12, &MetadataRequest::default()).brokers;
+    let port =
+        brokers.iter().find(|broker| broker.node_id == leader).expect("the leader runs").port;
+    let address = &format!("127.0.0.1:{port}");
     let (mut producer, mut consumer) = (Raw::connect(address), Raw::connect(address));
     let request = produce_request("t", -1, &batch(&[&[7; 1024]]));
     let mut produce =
