@@ -223,7 +223,6 @@ impl Output {
         while !self.is_complete(model) {
             program.assert_alive();
             if Instant::now() > end {
-                println!("{}", program.log());
                 self.assert_exact(model);
             }
             self.read(usize::MAX);
@@ -327,6 +326,9 @@ fn remove(folder: &Path) {
 
 impl Drop for Program {
     fn drop(&mut self) {
+        if thread::panicking() {
+            println!("--- the log of an instance\n{}", self.log());
+        }
         if let Some(child) = &mut self.child {
             child.kill().ok();
             child.wait().ok();

@@ -40,7 +40,8 @@ fn make() -> TempDir {
         let args = [&["produce", "orders", "-p", "0"], args].concat();
         server.klog(args).write_stdin(lines.to_owned()).assert().success();
     };
-    produce(&["-K", ":", "-H", "h=1"], "a:one\nb:two\n");
+    // A busy machine must not split the batch.
+    produce(&["-K", ":", "-H", "h=1", "-X", "linger.ms=20000"], "a:one\nb:two\n");
     produce(&["-z", "zstd", "-k", "a"], "three\n");
     produce(&["--transactional-id", "tx"], "four\n");
     server.output_of(["consume", "orders", "-g", "readers", "-e"]);
