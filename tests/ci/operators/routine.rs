@@ -47,7 +47,8 @@ fn only_replica_begins_empty_on_a_new_disk_when_asked() {
 #[test]
 fn moved_folder_votes_once_the_operator_says_so() {
     let mut nodes = Nodes::three_peers();
-    nodes.kill(3);
+    // An orderly stop leaves the ISR. A killed node might remain its only complete replica.
+    nodes.stop(3);
     [2, 1].into_iter().for_each(|node| nodes.kill(node));
     let moved = nodes.back_up(2);
     nodes.restore(2, &moved);
