@@ -28,7 +28,7 @@ pub const IS_LINUX: bool = true;
 ///
 /// # Errors
 /// `WouldBlock` if the socket has no room.
-#[inline]
+#[inline(never)] // the cost tests count this call by its name
 pub fn send_file(
     socket: BorrowedFd<'_>,
     file: BorrowedFd<'_>,

@@ -50,8 +50,7 @@ pub const BUDGETS: &[Budget] = &[
     // Also reads the header at the end of the range, and checks that the range is in the page
     // cache.
     budget(Case::FetchLong, 36_000.0, 7.0, 1.9, 23.0),
-    // The request is parked, and the task that sends responses waits for it. Its deadline also
-    // wakes the waiter of a later one.
+    // The request is parked, and its deadline sets the connection's timer.
     budget(Case::FetchWaiting, 30_000.0, 2.8, 3.6, 26.0),
     // The decision itself allocates nothing.
     budget(Case::ProduceWithAcls, 29_000.0, 3.0, 1.9, 15.0),

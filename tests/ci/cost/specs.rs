@@ -44,8 +44,8 @@ fn fetch_cost_is_independent_of_the_number_of_records() {
     }
 }
 
-/// The compiler inlines the system call into `Connection::send`.
-const SENDFILE: &str = "send";
+/// The function of `os/platform` that makes the system call.
+const SENDFILE: &str = "send_file";
 
 #[test]
 fn long_fetches_use_sendfile() {
