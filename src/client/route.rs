@@ -24,8 +24,8 @@ pub(super) async fn check_route(
     };
     // With TLS, one port may lead to several brokers, by their names.
     if let Some(local) = dialer.mapped(address).filter(|_| config.security.tls.is_none()) {
-        let there =
-            cluster.brokers.values().filter(|it| dialer.mapped(&it.address()) == Some(local));
+        let advertised = cluster.brokers.values().map(|broker| broker.address());
+        let there = advertised.filter(|it| dialer.mapped(it).unwrap_or(it) == local);
         if there.count() > 1 {
             return wrong(format!(
                 "klog.address.map leads several brokers to {local}; each needs its own address"

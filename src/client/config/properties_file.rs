@@ -42,7 +42,7 @@ pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Ve
         .and_then(|(_, value)| Protocol::parse(unquoted(&placeholders.fill(value).ok()?)).ok());
     let (mut accepted, mut foreign, mut problems) = (Vec::new(), Vec::new(), Vec::new());
     let has = |key: &str| entries.iter().any(|(name, _)| name == key);
-    let mut has_open_jaas = entries.iter().any(|(name, value)| {
+    let has_open_jaas = entries.iter().any(|(name, value)| {
         name == "sasl.jaas.config" && value.contains("LoginModule") && !value.contains(';')
     });
     for (name, value) in entries.iter().filter(|(name, _)| !name.starts_with("config.providers")) {
@@ -61,9 +61,8 @@ pub fn shared_properties(role: Role, entries: &[Entry]) -> Result<Vec<Entry>, Ve
                 );
             }
             Usage::Ignored(why) => tracing::debug!("ignored in the properties file: {why}"),
-            // Without these options, the login would use the machine's default identity.
-            Usage::Foreign if has_open_jaas && !name.contains('.') => {
-                has_open_jaas = false;
+            // The end of the JAAS line. Without its options, the login would use the machine's default identity.
+            Usage::Foreign if has_open_jaas && value.trim_end().ends_with(';') => {
                 let wanted =
                     "ended by `;`, with a backslash at the end of each line that continues";
                 problems.push(bad_value("sasl.jaas.config", HIDDEN, wanted));

@@ -55,6 +55,22 @@ fn advertised_address_of_another_cluster_gets_no_request() {
 }
 
 #[test]
+fn two_brokers_at_one_mapped_address_are_refused() {
+    let cluster = harness::local_cluster::LocalCluster::start(2, &[]);
+    let [first, second] = &cluster.addresses[..] else { panic!("two nodes") };
+    let map = format!("klog.address.map={second}={first}");
+    harness::wait::until("the first broker knows the second", || {
+        let request = klog::wire::metadata::MetadataRequest::default();
+        (harness::raw::Raw::connect(first).call(12, &request).brokers.len() == 2).then_some(())
+    });
+    let mut list = harness::checkout::klog();
+    let output =
+        list.args(["groups", "list", "--timeout", "3s", "-b", first, "-X", &map]).output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && errors.contains("leads several brokers"), "{errors}");
+}
+
+#[test]
 fn issuer_is_reached_through_the_proxy() {
     let (cloud, gateway, proxy) = (Cloud::start(Vec::new()), Gateway::start(), bastion::start());
     let (broker, issuer) = (&gateway.address, hidden(&cloud.address));
