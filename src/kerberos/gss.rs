@@ -51,7 +51,7 @@ pub(crate) enum ServiceName<'a> {
     HostBased(&'a str),
 }
 
-/// One side of a login. Each handle is null, or belongs to this value.
+/// The client's or the broker's side of a login. Each handle is null, or belongs to this value.
 pub(crate) struct SecurityContext {
     library: &'static Library,
     credential: Handle,

@@ -45,7 +45,7 @@ macro_rules! functions {
             $($name: unsafe extern "C" fn($($kind),*) $(-> $result)?,)*
         }
 
-        #[allow(clippy::too_many_arguments, clippy::missing_transmute_annotations)]
+        #[allow(clippy::too_many_arguments, clippy::missing_transmute_annotations, reason = "C's signatures")]
         impl Library {
             fn resolve(library: Handle) -> Result<Library, String> {
                 // SAFETY: the library stays loaded, and each type is the one of its header.

@@ -135,41 +135,6 @@ impl Segment {
         files.get_by(&self.shortcut, &self.path)
     }
 
-    /// The largest timestamp, or the modification time of the file if no record has a timestamp, as
-    /// in Kafka. `None` for a file from 1970, as archives and copies may leave it.
-    pub fn largest_timestamp(
-        &self,
-        files: &FileCache,
-    ) -> Result<Option<LargestTimestamp>, StorageError> {
-        if self.max_timestamp.timestamp >= 0 {
-            return Ok(Some(LargestTimestamp::Record(Millis(self.max_timestamp.timestamp))));
-        }
-        self.modification_time(files)
-    }
-
-    /// `None` for a file from 1970.
-    pub fn modification_time(
-        &self,
-        files: &FileCache,
-    ) -> Result<Option<LargestTimestamp>, StorageError> {
-        let modified = self.file(files)?.modified();
-        let modified = modified.map_err(StorageError::at("stat", &*self.path))?;
-        Ok((modified > Millis(0)).then_some(LargestTimestamp::FileModified(modified)))
-    }
-
-    /// The timestamp of the first batch. Read from the file once.
-    ///
-    /// # Errors
-    /// As [`HeaderScan::next`].
-    pub fn first_batch_time(&mut self, files: &FileCache) -> Result<Option<Millis>, ReadError> {
-        if self.first_timestamp.is_none() && self.size > 0 {
-            let first = self.scan(files, 0)?.next()?;
-            let header = first.and_then(|found| found.header);
-            self.first_timestamp = Some(header.map_or(-1, |header| header.max_timestamp));
-        }
-        Ok(self.first_timestamp.filter(|first| *first > 0).map(Millis))
-    }
-
     /// Writes batches of these sizes at the end of the segment, together. A failed write is undone.
     ///
     /// # Errors

@@ -155,7 +155,7 @@ fn skewed_clock_is_named() {
 #[test]
 fn rules_agree_with_kafka_on_random_names() {
     let mut chance = seed::chance();
-    // One word of each list; `~` is the empty word.
+    // A case takes a word from each list; `~` is the empty word.
     let mut draw = |lists: &[&str]| -> String {
         let words =
             lists.iter().map(|it| *Vec::from_iter(it.split(' ')).choose(&mut chance).unwrap());

@@ -37,7 +37,7 @@ fn kips(api: &str) -> String {
     let text = files.map(|file| read(file).unwrap_or_default()).concat();
     let number = |rest: &str| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok();
     let mut numbers: BTreeSet<u32> = text.split("KIP-").skip(1).filter_map(number).collect();
-    // One KIP defines all APIs of share groups.
+    // KIP-932 defines all APIs of share groups.
     numbers.extend(api.contains("Share").then_some(932));
     numbers.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -9,7 +9,7 @@ use crate::assignor::Assignor;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum GroupProtocol {
-    /// One of the members assigns the partitions.
+    /// The group's leader assigns the partitions.
     Classic,
     /// The coordinator assigns the partitions, and sets the session timeout and the heartbeat
     /// interval (KIP-848). Needs klog, or Apache Kafka 4.0 or later.
