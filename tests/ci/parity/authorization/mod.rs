@@ -62,12 +62,22 @@ struct Names {
 struct Side {
     address: String,
     admin: Raw,
+    /// The controller, if it is a process of its own.
+    controller: Option<Raw>,
 }
 
 impl Side {
-    /// Closes the broker to everyone but the administrator.
     fn new(address: &str) -> Side {
-        let mut side = Side { admin: Raw::connect(address), address: address.into() };
+        Side::closed(address, None)
+    }
+
+    fn of_cluster(cluster: &KafkaCluster) -> Side {
+        Side::closed(&cluster.bootstrap(), Some(Raw::connect(&cluster.controllers[0].address)))
+    }
+
+    /// Closes the broker to everyone but the administrator.
+    fn closed(address: &str, controller: Option<Raw>) -> Side {
+        let mut side = Side { admin: Raw::connect(address), address: address.into(), controller };
         let types = [
             (ResourceType::Cluster, "kafka-cluster"),
             (ResourceType::Topic, "*"),
@@ -119,7 +129,7 @@ impl Side {
         }
     }
 
-    /// Kafka's broker learns of a change a moment after its controller.
+    /// In Kafka, the authorizers of broker and controller each learn of a change after its commit.
     fn until_listed(
         &mut self,
         host: &str,
@@ -138,9 +148,11 @@ impl Side {
             ..Default::default()
         };
         let end = Instant::now() + harness::wait::PATIENCE;
-        while self.admin.call(3, &wanted).resources.is_empty() == is_there {
-            assert!(Instant::now() < end, "the broker does not learn of a changed ACL");
-            std::thread::sleep(Duration::from_millis(5));
+        for node in std::iter::once(&mut self.admin).chain(&mut self.controller) {
+            while node.call(3, &wanted).resources.is_empty() == is_there {
+                assert!(Instant::now() < end, "a node does not learn of a changed ACL");
+                std::thread::sleep(Duration::from_millis(5));
+            }
         }
     }
 
@@ -246,7 +258,7 @@ fn each_right_alone_allows_the_same_as_in_apache_kafka() {
 fn controller_authorizes_the_client_of_a_forwarded_request() {
     for controller in [Program::Klog, Program::Kafka] {
         let cluster = KafkaCluster::with(&[controller], &[Program::Klog], &SETTINGS);
-        let mut side = Side::new(&cluster.bootstrap());
+        let mut side = Side::of_cluster(&cluster);
         let create = |name: &str| {
             let topic = CreatableTopic {
                 name: name.into(),
@@ -269,9 +281,8 @@ fn controller_authorizes_the_client_of_a_forwarded_request() {
 fn controller_refuses_requests_of_nodes_from_a_client() {
     for controller in [Program::Klog, Program::Kafka] {
         let cluster = KafkaCluster::with(&[controller], &[Program::Klog], &SETTINGS);
-        let _closed = Side::new(&cluster.bootstrap());
-        let address = cluster.controllers[0].address.as_str();
-        let side = Side { admin: Raw::connect(address), address: address.into() };
+        let address = cluster.controllers[0].address.clone();
+        let side = Side { address, ..Side::of_cluster(&cluster) };
         let answers = [
             side.ask(1, &BrokerHeartbeatRequest::default(), |_| String::new()),
             side.ask(3, &AlterPartitionRequest::default(), |_| String::new()),
