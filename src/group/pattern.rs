@@ -23,9 +23,27 @@ pub fn compile(pattern: &str) -> Result<Regex, String> {
             .build()
             .map_err(|error| error.to_string())
     };
+    let pattern = with_ascii_classes(pattern);
     // The pattern has to be valid by itself: `a)|(b` would become valid inside the group below.
-    build(pattern)?;
+    build(&pattern)?;
     build(&format!("\\A(?:{pattern})\\z"))
+}
+
+/// In RE2, `\w`, `\d` and `\s` cover only ASCII. With all of Unicode, `\w{1,30}` is too large.
+fn with_ascii_classes(pattern: &str) -> String {
+    let (mut ascii, mut rest) = (String::new(), pattern.chars());
+    while let Some(next) = rest.next() {
+        match (next == '\\').then(|| rest.next()).flatten() {
+            Some('w') => ascii.push_str("[[:word:]]"),
+            Some('W') => ascii.push_str("[[:^word:]]"),
+            Some('d') => ascii.push_str("[[:digit:]]"),
+            Some('D') => ascii.push_str("[[:^digit:]]"),
+            Some('s') => ascii.push_str("[[:space:]]"),
+            Some('S') => ascii.push_str("[[:^space:]]"),
+            escaped => ascii.extend([Some(next), escaped].into_iter().flatten()),
+        }
+    }
+    ascii
 }
 
 #[cfg(test)]
@@ -42,5 +60,12 @@ mod tests {
         }
         assert!(compile(&"a".repeat(32_001)).is_err());
         assert!(compile("((a{100}){100}){100}").is_err(), "it would take too much memory");
+    }
+
+    #[test]
+    fn classes_cover_only_ascii_as_in_re2() {
+        let names = compile(r"[\w.]{1,200}-\d+\S\\d").unwrap();
+        assert!(names.is_match(r"shop.orders_eu-12x\d"));
+        assert!(!names.is_match(r"bücher-12x\d"));
     }
 }
