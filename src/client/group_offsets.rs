@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytestring::ByteString;
 
 use super::error::ConnectionError;
-use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_net::RequestConnection;
 use klog_wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -148,19 +148,28 @@ pub(super) fn by_partition(topics: Vec<OffsetFetchResponseTopics>) -> Vec<Partit
     out
 }
 
+/// Commits by topic id if the request has all ids and the coordinator accepts them. The topics of
+/// the response have names in both cases.
 pub(super) async fn commit(
     connection: &Arc<RequestConnection>,
     request: &OffsetCommitRequest,
     timeout: Duration,
 ) -> Result<OffsetCommitResponse, ConnectionError> {
-    let version = connection.version_up_to::<OffsetCommitRequest>(LAST_COMMIT_BY_NAME)?;
-    connection.call_at(request, version, timeout).await
+    let has_ids = request.topics.iter().all(|topic| !topic.topic_id.is_zero());
+    let newest = if has_ids { i16::MAX } else { LAST_COMMIT_BY_NAME };
+    let version = connection.version_up_to::<OffsetCommitRequest>(newest)?;
+    let mut response = connection.call_at(request, version, timeout).await?;
+    for topic in response.topics.iter_mut().filter(|_| version > LAST_COMMIT_BY_NAME) {
+        let asked = request.topics.iter().find(|asked| asked.topic_id == topic.topic_id);
+        topic.name = asked.map(|asked| asked.name.clone()).unwrap_or_default();
+    }
+    Ok(response)
 }
 
 /// A commit without a member. Coordinators accept it only for groups that have no members.
 pub(super) fn commit_request<'a>(
     group_id: ByteString,
-    offsets: impl Iterator<Item = (&'a TopicName, i32, &'a CommittedOffset)>,
+    offsets: impl Iterator<Item = ((&'a TopicName, TopicId), i32, &'a CommittedOffset)>,
 ) -> OffsetCommitRequest {
     let partitions = offsets.map(|(topic, partition_index, committed)| {
         let partition = OffsetCommitRequestPartition {
@@ -172,8 +181,9 @@ pub(super) fn commit_request<'a>(
         };
         (topic, partition)
     });
-    let topic = |(name, partitions): (&TopicName, _)| OffsetCommitRequestTopic {
+    let topic = |((name, topic_id), partitions): ((&TopicName, _), _)| OffsetCommitRequestTopic {
         name: name.as_str().into(),
+        topic_id,
         partitions,
         ..Default::default()
     };

@@ -1,7 +1,7 @@
 //! The client that producers, consumers and admins share: its connections and the cluster's
 //! metadata.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::endpoint::Endpoint;
 use super::error::{ClientError, ConnectionError, Error};
 use super::metadata;
 use super::random::{backoff, random_u32};
-use klog_base::{ErrorCode, Order as _, TopicName};
+use klog_base::{ErrorCode, Order as _, TopicName, TopicPartition};
 use klog_net::RequestConnection;
 use klog_wire::Request;
 
@@ -228,6 +228,22 @@ impl Client {
             }
         }
         out
+    }
+
+    /// Waits briefly for metadata with these partitions: a coordinator may assign a new partition
+    /// before the client has heard of it.
+    pub(super) async fn await_added_partitions(&self, partitions: &BTreeSet<TopicPartition>) {
+        let (mut updates, give_up_at) = (self.watch_metadata(), Instant::now() + METADATA_LAG);
+        let lacks = |cluster: &Cluster, key: &TopicPartition| {
+            let topic = cluster.topic(&key.topic).filter(|topic| topic.error.is_none());
+            topic.is_some_and(|topic| key.partition.get() >= topic.partitions.len() as i32)
+        };
+        while partitions.iter().any(|wanted| lacks(&self.cluster(), wanted)) {
+            self.refresh_metadata();
+            if !matches!(tokio::time::timeout_at(give_up_at, updates.changed()).await, Ok(Ok(()))) {
+                return;
+            }
+        }
     }
 
     async fn wait_for_topic(

@@ -31,7 +31,7 @@ use super::config::ConsumerConfig;
 use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
 use super::record::{ConsumedRecord, StartAt};
-use klog_base::{TopicName, TopicPartition};
+use klog_base::{TopicId, TopicName, TopicPartition};
 
 /// Reads assigned partitions. All methods take `&self`; use one `poll` at a time.
 #[derive(Debug)]
@@ -121,14 +121,18 @@ impl Consumer {
         self.shared.fetch_wakeup.notify_one();
     }
 
-    /// The position of each partition that has one, with the epoch of the last record read.
-    pub(super) fn positions(&self) -> Vec<(TopicPartition, i64, Option<i32>)> {
+    /// The position of each partition that has one, with the epoch and topic of the last record read.
+    pub(super) fn positions(&self) -> Vec<(TopicPartition, i64, Option<i32>, TopicId)> {
         let state = self.shared.state.lock();
-        let placed = state
-            .partitions
-            .iter()
-            .filter_map(|(key, part)| Some((key.clone(), part.position?, part.read_epoch)));
+        let placed = state.partitions.iter().filter_map(|(key, part)| {
+            Some((key.clone(), part.position?, part.read_epoch, part.read_topic_id))
+        });
         placed.collect()
+    }
+
+    /// The topic of the last record read; zero if its id is unknown.
+    pub(super) fn read_topic_id(&self, key: &TopicPartition) -> TopicId {
+        self.shared.state.lock().partitions.get(key).map_or(TopicId::ZERO, |it| it.read_topic_id)
     }
 
     /// Continues at another position in a partition, and drops its fetched records.

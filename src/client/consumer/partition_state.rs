@@ -36,6 +36,9 @@ pub(super) struct PartitionState {
     pub(super) is_position_confirmed: bool,
     /// The epoch of the last record that `poll` returned.
     pub(super) read_epoch: Option<i32>,
+    /// The topic of the last records that `poll` returned. It differs from `topic_id` after the
+    /// topic was recreated.
+    pub(super) read_topic_id: TopicId,
     pub(super) fetch_from: i64,
     /// Epoch of the last fetched batch; −1 for none.
     pub(super) last_epoch: i32,
@@ -82,6 +85,7 @@ impl PartitionState {
             position: offset,
             is_position_confirmed: true,
             read_epoch: None,
+            read_topic_id: TopicId::ZERO,
             fetch_from: offset.unwrap_or(0),
             last_epoch: -1,
             leader: None,
@@ -124,6 +128,7 @@ impl PartitionState {
             let before = out.len();
             let done = left != 0 && completed_fetch.read(key, position, left, config, out)?;
             self.read_epoch = out[before..].last().map_or(self.read_epoch, |r| r.leader_epoch);
+            self.read_topic_id = self.topic_id;
             if !done {
                 break;
             }
@@ -143,6 +148,9 @@ impl PartitionState {
     ) -> Option<ConsumeError> {
         let recreated = !self.topic_id.is_zero() && self.topic_id != topic.id;
         self.topic_id = topic.id;
+        if self.read_topic_id.is_zero() {
+            self.read_topic_id = topic.id;
+        }
         let epoch =
             topic.partitions.get(key.partition.get() as usize).map_or(-1, |p| p.leader_epoch);
         let changed = epoch > self.leader_epoch;

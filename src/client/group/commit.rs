@@ -13,6 +13,7 @@ use super::super::handle::Purpose;
 use super::GroupShared;
 use super::requests::{self, MemberGeneration};
 use super::start_offsets::fetch_start_offsets;
+use super::stored_offsets::StoredOffset;
 use klog_base::{ErrorCode, TopicPartition};
 
 /// Runs until the consumer is dropped: fetches committed offsets of new partitions, and commits at
@@ -105,7 +106,7 @@ pub(super) async fn commit(shared: &GroupShared, within: Duration) -> Result<(),
 
 async fn try_commit(
     shared: &GroupShared,
-    dirty: &BTreeMap<TopicPartition, CommittedOffset>,
+    dirty: &BTreeMap<TopicPartition, StoredOffset>,
     member: &MemberGeneration,
 ) -> CommitResult {
     let answered = async {
@@ -130,7 +131,7 @@ async fn try_commit(
         .map(|(topic, partition, code)| ((topic, partition), ErrorCode::from_wire(code)))
         .collect();
     let mut tried = CommitResult::Done;
-    for (key, at) in dirty {
+    for (key, StoredOffset { at, .. }) in dirty {
         let code = codes.get(&(key.topic.as_str(), key.partition.get())).copied();
         match shared.on_code(key, at, code.unwrap_or(ErrorCode::UnknownServerError), member) {
             CommitResult::Done => {}
@@ -168,7 +169,7 @@ impl GroupShared {
                 state.offsets.on_committed(key, at);
                 CommitResult::Done
             }
-            E::UnknownTopicOrPartition => {
+            E::UnknownTopicOrPartition | E::UnknownTopicId => {
                 tracing::info!(
                     "offset of {}[{}] not committed: the partition no longer exists",
                     key.topic,

@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 use super::subscription::Subscription;
 
 use self::member::{Member, MemberConfig, RebalanceEvent};
-use self::stored_offsets::StoredOffsets;
+use self::stored_offsets::{StoredOffset, StoredOffsets};
 use super::config::{ConsumerConfig, GroupProtocol};
 use super::consumer::{Consumer, InitialPosition};
 use super::coordinator::{Coordinator, CoordinatorType};
@@ -284,8 +284,9 @@ impl GroupConsumer {
     pub fn store_all(&self) {
         let positions = self.shared.consumer.positions();
         let mut state = self.shared.state.lock();
-        for (key, offset, leader_epoch) in positions {
-            state.store(key, CommittedOffset { leader_epoch, ..CommittedOffset::at(offset) });
+        for (key, offset, leader_epoch, topic_id) in positions {
+            let at = CommittedOffset { leader_epoch, ..CommittedOffset::at(offset) };
+            state.store(key, StoredOffset { topic_id, at });
         }
     }
 
@@ -293,7 +294,8 @@ impl GroupConsumer {
     /// processed. Ignored if the member does not own the partition.
     pub fn store(&self, topic: &TopicName, partition: i32, upto: CommittedOffset) {
         if let Some(key) = TopicPartition::new(topic, partition) {
-            self.shared.state.lock().store(key, upto);
+            let topic_id = self.shared.consumer.read_topic_id(&key);
+            self.shared.state.lock().store(key, StoredOffset { topic_id, at: upto });
         }
     }
 
@@ -368,7 +370,7 @@ impl GroupConsumer {
 }
 
 impl MembershipState {
-    fn store(&mut self, key: TopicPartition, upto: CommittedOffset) {
+    fn store(&mut self, key: TopicPartition, upto: StoredOffset) {
         if self.member.owns(&key) {
             self.offsets.store(key, upto);
         }

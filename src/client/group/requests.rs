@@ -8,8 +8,9 @@ use bytestring::ByteString;
 
 use super::super::assignor::{Assignments, Assignor};
 use super::super::config::GroupConfig;
-use super::super::group_offsets::{self, CommittedOffset};
+use super::super::group_offsets;
 use super::member::MemberReport;
+use super::stored_offsets::StoredOffset;
 use klog_assignment::protocol::{Assignment, CONSUMER, NEWEST, PartitionsByName, Subscription};
 use klog_base::{TopicName, TopicPartition, group_by_topic};
 use klog_wire::consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, TopicPartitions};
@@ -95,9 +96,10 @@ pub(super) fn sync(
 
 pub(super) fn commit(
     member: &MemberGeneration,
-    offsets: &BTreeMap<TopicPartition, CommittedOffset>,
+    offsets: &BTreeMap<TopicPartition, StoredOffset>,
 ) -> OffsetCommitRequest {
-    let offsets = offsets.iter().map(|(key, at)| (&key.topic, key.partition.get(), at));
+    let offsets =
+        offsets.iter().map(|(key, it)| ((&key.topic, it.topic_id), key.partition.get(), &it.at));
     OffsetCommitRequest {
         generation_id_or_member_epoch: member.generation,
         member_id: member.member_id.clone(),

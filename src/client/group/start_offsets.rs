@@ -18,6 +18,7 @@ pub(super) async fn fetch_start_offsets(shared: &GroupShared) -> Result<(), Clie
     if wanted.is_empty() {
         return Ok(());
     }
+    shared.client.await_added_partitions(&wanted).await;
     let connection = shared.coordinator.connection(&shared.client, Purpose::General).await?;
     let group = shared.config.group.id.as_deref().unwrap_or_default().into();
     let timeout = shared.client.config().request_timeout;

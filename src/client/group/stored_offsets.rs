@@ -3,11 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::group_offsets::CommittedOffset;
-use klog_base::TopicPartition;
+use klog_base::{TopicId, TopicPartition};
+
+/// An offset with the topic that it was read from. In a recreated topic it would skip records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct StoredOffset {
+    /// Zero if the broker tells no ids.
+    pub topic_id: TopicId,
+    pub at: CommittedOffset,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct StoredOffsets {
-    stored: BTreeMap<TopicPartition, CommittedOffset>,
+    stored: BTreeMap<TopicPartition, StoredOffset>,
     committed: BTreeMap<TopicPartition, i64>,
 }
 
@@ -29,17 +37,15 @@ impl StoredOffsets {
         self.committed.retain(|key, _| !gone.contains(key));
     }
 
-    pub(super) fn store(&mut self, key: TopicPartition, upto: CommittedOffset) {
+    pub(super) fn store(&mut self, key: TopicPartition, upto: StoredOffset) {
         self.stored.insert(key, upto);
     }
 
     /// Stored offsets that differ from the committed ones.
-    pub(super) fn dirty(&self) -> BTreeMap<TopicPartition, CommittedOffset> {
-        let differs = |key: &TopicPartition, at: &CommittedOffset| {
-            self.committed.get(key) != Some(&at.offset)
-        };
-        let dirty = self.stored.iter().filter(|(key, at)| differs(key, at));
-        dirty.map(|(key, at)| (key.clone(), at.clone())).collect()
+    pub(super) fn dirty(&self) -> BTreeMap<TopicPartition, StoredOffset> {
+        let dirty =
+            self.stored.iter().filter(|(key, it)| self.committed.get(key) != Some(&it.at.offset));
+        dirty.map(|(key, it)| (key.clone(), it.clone())).collect()
     }
 
     /// Handles a successful commit. Ignores partitions that the member has lost since.
@@ -67,29 +73,33 @@ mod tests {
         CommittedOffset::at(offset)
     }
 
+    fn stored(offset: i64) -> StoredOffset {
+        StoredOffset { topic_id: TopicId::ZERO, at: at(offset) }
+    }
+
     #[test]
     fn unchanged_offsets_are_not_committed_again() {
         let mut offsets = StoredOffsets::default();
         offsets.begin(&[(key(0), Some(at(5))), (key(1), None)]);
-        offsets.store(key(0), at(5));
-        offsets.store(key(1), at(0));
-        assert_eq!(offsets.dirty(), BTreeMap::from([(key(1), at(0))]));
+        offsets.store(key(0), stored(5));
+        offsets.store(key(1), stored(0));
+        assert_eq!(offsets.dirty(), BTreeMap::from([(key(1), stored(0))]));
         offsets.on_committed(&key(1), &at(0));
         assert!(offsets.dirty().is_empty());
-        offsets.store(key(1), at(7));
-        offsets.store(key(1), at(9));
-        assert_eq!(offsets.dirty(), BTreeMap::from([(key(1), at(9))]));
+        offsets.store(key(1), stored(7));
+        offsets.store(key(1), stored(9));
+        assert_eq!(offsets.dirty(), BTreeMap::from([(key(1), stored(9))]));
     }
 
     #[test]
     fn late_commit_of_a_lost_partition_is_ignored() {
         let mut offsets = StoredOffsets::default();
         offsets.begin(&[(key(0), None)]);
-        offsets.store(key(0), at(3));
+        offsets.store(key(0), stored(3));
         offsets.forget(&BTreeSet::from([key(0)]));
         offsets.on_committed(&key(0), &at(3));
         offsets.begin(&[(key(0), Some(at(1)))]);
-        offsets.store(key(0), at(3));
-        assert_eq!(offsets.dirty(), BTreeMap::from([(key(0), at(3))]));
+        offsets.store(key(0), stored(3));
+        assert_eq!(offsets.dirty(), BTreeMap::from([(key(0), stored(3))]));
     }
 }

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use klog::client::{
     Admin, Client, CommittedOffset, ConsumeError, ConsumerConfig, ErrorClass, ErrorCode,
-    GroupConsumer, GroupError, GroupEvent, GroupOffsets, GroupProtocol, GroupType, Subscription,
-    parse_properties,
+    GroupConsumer, GroupError, GroupEvent, GroupOffsets, GroupProtocol, GroupType, Isolation,
+    OffsetSpec, Subscription, parse_properties,
 };
 
 use super::groups::{client, member, next, poll_until_assigned, write};
@@ -152,4 +152,36 @@ pub async fn removed_member_commits_nothing(address: &str) {
         assert_eq!(next(&slow).await, GroupEvent::Lost(vec![(topic.clone(), 0)]));
         assert_eq!(start_offsets(&slow).await, [Some(2)]);
     }
+}
+
+/// In the new topic, the offset would skip records.
+pub async fn offset_of_a_deleted_topic_spares_its_successor(address: &str) {
+    let (reader, other) = (client(address).await, client(address).await);
+    let admin = Admin::new(&other);
+    for protocol in ["consumer", "classic"] {
+        let name = topic(&other, &format!("successor-{protocol}"), 1).await;
+        write(&other, &name, 0, 3).await;
+        let member = member(&reader, config(&name, &format!("group.protocol={protocol}")), &name);
+        read(&member, 3).await;
+        admin.delete_topics(std::slice::from_ref(&name)).await.unwrap();
+        write(&other, &topic(&other, &name, 1).await, 0, 5).await;
+        member.store_all();
+        // The member may have lost the partition already.
+        let _ = member.commit().await;
+        let committed = admin.list_group_offsets(&[name.to_string()], false).await.remove(0).1;
+        assert_eq!(committed.unwrap(), GroupOffsets::new(), "{protocol}");
+    }
+}
+
+/// The coordinator assigns them before the client would ask for metadata again.
+pub async fn added_partitions_are_known_once_assigned(address: &str) {
+    let (reader, other) = (client(address).await, client(address).await);
+    let name = topic(&other, "growing", 1).await;
+    let member = member(&reader, config("growing", ""), &name);
+    start_offsets(&member).await;
+    Admin::new(&other).create_partitions(&[(name.clone(), 2)], false).await.unwrap();
+    while start_offsets(&member).await.is_empty() {}
+    let wanted = [(name, 1, OffsetSpec::Latest)];
+    let listed = Admin::new(&reader).list_offsets(&wanted, Isolation::ReadUncommitted).await;
+    assert_eq!(listed.unwrap().remove(0).1.unwrap().offset, Some(0));
 }

@@ -86,6 +86,8 @@ macro_rules! consumer_protocol_specs {
             static_member_keeps_its_place_in_a_restart,
             pattern_follows_new_and_recreated_topics,
             removed_member_commits_nothing,
+            offset_of_a_deleted_topic_spares_its_successor,
+            added_partitions_are_known_once_assigned,
         }
     };
 }

@@ -7,7 +7,7 @@ use super::super::super::error::ClientError;
 use super::super::super::group_offsets;
 use super::super::Admin;
 use super::{GroupOffsets, checked};
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_wire::offset_delete::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
@@ -56,7 +56,8 @@ impl Admin {
         group: &str,
         offsets: &GroupOffsets,
     ) -> Result<PerPartition<()>, ClientError> {
-        let offsets = offsets.iter().map(|((topic, number), at)| (topic, *number, at));
+        let offsets =
+            offsets.iter().map(|((topic, number), at)| ((topic, TopicId::ZERO), *number, at));
         let request = group_offsets::commit_request(group.into(), offsets);
         let timeout = self.client.config().request_timeout;
         let results = self
