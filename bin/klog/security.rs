@@ -46,7 +46,7 @@ pub fn protocol_hint(error: &ConnectionError) -> Option<&'static str> {
             "-X security.protocol=SSL connects with TLS; SASL_SSL also logs in"
         }
         SecurityError::MayNeedSasl => {
-            "-X security.protocol=SASL_PLAINTEXT, or SASL_SSL with TLS, logs in with sasl.mechanism, sasl.username and sasl.password"
+            "-X security.protocol=SASL_PLAINTEXT, or SASL_SSL with TLS, logs in with sasl.mechanism, sasl.username and sasl.password; sasl.mechanism=GSSAPI uses a Kerberos ticket"
         }
         SecurityError::MechanismNotEnabled { .. } => "-X sasl.mechanism=NAME chooses a mechanism",
         SecurityError::Token { .. } => {

@@ -68,6 +68,10 @@ impl KerberosError {
             )
     }
 
+    pub(crate) fn is_other_owner(&self) -> bool {
+        matches!(self, Self::NoTicket(cause) if matches!(**cause, Self::OtherOwner { .. }))
+    }
+
     /// The library's code at the root of this error.
     pub(crate) fn code(&self) -> Option<i32> {
         match self {

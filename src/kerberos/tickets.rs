@@ -82,6 +82,8 @@ impl Tickets {
             _ => self.fetch(),
         };
         let result = next.map(Ticket::new).or_else(|cause| {
+            // The old ticket is gone if another user's `kinit` has overwritten its cache.
+            let valid = valid.filter(|_| !cause.is_other_owner());
             valid.inspect(|ticket| ticket.has_failed.store(false, Relaxed)).ok_or(cause)
         });
         *last = Some(Attempt { at: Instant::now(), result: result.clone() });
