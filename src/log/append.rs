@@ -140,7 +140,6 @@ impl Log {
         if self.active().size == 0 {
             // The write may create the segment file.
             self.unsynced_names.change();
-            klog_os::event_loops::aside(|| self.active().file(&files))?;
         }
         self.active().append(&files, parts, appended, interval).map_err(|(error, kept)| {
             self.offline |= kept;

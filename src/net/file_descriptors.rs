@@ -6,6 +6,8 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// Descriptors that are neither connections nor segments: directories, locks, new indexes, and
 /// those of the runtime.
 const OTHERS: usize = 128;
+/// The descriptors of an event loop; a node has up to one loop per core.
+const PER_LOOP: usize = 4;
 
 /// A split of the descriptors.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,7 +32,9 @@ pub fn raise_descriptor_limit() -> usize {
 /// rest for connections.
 pub fn split_descriptors(limit: usize, configured: DescriptorLimits) -> DescriptorLimits {
     let files = configured.files.min(limit / 4).max(16);
-    let left = limit.saturating_sub(files).saturating_sub(OTHERS.min(limit / 4)).max(1);
+    let loops = std::thread::available_parallelism().map_or(1, usize::from);
+    let others = (OTHERS + PER_LOOP * loops).min(limit / 4);
+    let left = limit.saturating_sub(files).saturating_sub(others).max(1);
     DescriptorLimits { connections: configured.connections.min(left), files }
 }
 
@@ -42,8 +46,8 @@ mod tests {
     fn connections_leave_enough_descriptors_to_the_log() {
         let configured = DescriptorLimits { connections: 10_000, files: 4096 };
         assert_eq!(split_descriptors(1 << 20, configured), configured);
-        let few = DescriptorLimits { connections: 640, files: 256 };
-        assert_eq!(split_descriptors(1024, configured), few);
+        let few = DescriptorLimits { connections: 256, files: 128 };
+        assert_eq!(split_descriptors(512, configured), few);
         for limit in 64..30_000 {
             let split = split_descriptors(limit, configured);
             assert!(split.connections + split.files + 16 <= limit, "{limit}: {split:?}");

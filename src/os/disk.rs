@@ -152,7 +152,7 @@ pub trait DiskFile: Send + Sync + Debug {
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
-    /// Reads at `position`. Returns fewer bytes near the end of the file, and 0 after it.
+    /// Reads at `position`. May return fewer bytes, and returns 0 at the end of the file.
     fn read_at(&self, out: &mut [u8], position: u64) -> io::Result<usize>;
     /// Writes all of `parts` at `position`, and advances the slices.
     ///

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
-use super::event_loops::aside;
+use super::event_loops::{aside, is_loop};
 use super::lock::{self, FolderLock, LockError};
-use super::{Clock, Entropy};
+use super::{Clock, Entropy, platform};
 use klog_base::{Millis, Order as _};
 
 /// Options that create a file for reading and writing, and refuse a symbolic link. They are for
@@ -29,13 +29,10 @@ pub struct RealDisk;
 
 impl Disk for RealDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
-        let mut options = File::options();
-        options
-            .read(true)
-            .write(mode != OpenMode::Read)
-            .create(mode == OpenMode::Create)
-            .truncate(false);
-        Ok(Arc::new(RealFile(options.open(path)?)))
+        let (mut options, is_written) = (File::options(), mode != OpenMode::Read);
+        options.read(true).write(is_written).create(mode == OpenMode::Create).truncate(false);
+        let cached = is_loop().then(|| platform::open_cached(path, is_written)).flatten();
+        Ok(Arc::new(RealFile(cached.map_or_else(|| aside(|| options.open(path)), Ok)?)))
     }
 
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<Arc<dyn DiskFile>> {
@@ -125,7 +122,7 @@ struct RealFileSystem(File);
 
 impl FileSystem for RealFileSystem {
     fn sync(&self) -> io::Result<()> {
-        crate::platform::sync_file_system(&self.0)
+        platform::sync_file_system(&self.0)
     }
 }
 
@@ -138,7 +135,8 @@ impl DiskFile for RealFile {
     }
 
     fn read_at(&self, out: &mut [u8], position: u64) -> io::Result<usize> {
-        self.0.read_at(out, position)
+        let cached = is_loop().then(|| platform::read_cached(&self.0, out, position)).flatten();
+        cached.unwrap_or_else(|| aside(|| self.0.read_at(out, position)))
     }
 
     fn write_all_at(&self, mut parts: &mut [IoSlice<'_>], mut position: u64) -> io::Result<()> {

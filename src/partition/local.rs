@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use arc_swap::{ArcSwap, Guard};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
@@ -16,6 +16,7 @@ use super::parked_fetches::{ParkedFetches, Waiter, WakeOn};
 use super::tiering::Tier;
 use klog_base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
 use klog_log::{self as log, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
+use klog_os::event_loops::LoopMutex;
 use klog_replica::{AppendError, Assignment, Replica, Role, Transition};
 
 /// A partition with a replica on this broker.
@@ -29,7 +30,7 @@ pub struct Partition {
     pub future: Mutex<Option<Arc<FutureLog>>>,
     /// The remote part, while the topic is tiered.
     pub(super) tier: Mutex<Option<Arc<Tier>>>,
-    replica: Mutex<Replica>,
+    replica: LoopMutex<Replica>,
     /// The replica's leader epoch, and whether this broker leads. Changed under the replica's lock.
     leader_epoch: AtomicI32,
     leads: AtomicBool,
@@ -66,7 +67,7 @@ impl Partition {
             future: Mutex::default(),
             tier: Mutex::default(),
             flushes: FlushBatcher::new(log.recovery_point()),
-            replica: Mutex::new(Replica::new(broker, log)),
+            replica: LoopMutex::new(Replica::new(broker, log)),
             leader_epoch: AtomicI32::new(0),
             leads: AtomicBool::new(false),
             has_role: AtomicBool::new(false),
@@ -113,14 +114,7 @@ impl Partition {
 
     /// Locks the replica. Never hold the guard over an `.await`.
     pub fn replica(&self) -> MutexGuard<'_, Replica> {
-        self.replica.try_lock().unwrap_or_else(|| self.wait_for_replica())
-    }
-
-    /// A holder that takes longer than an append may be waiting for the disk.
-    #[cold]
-    fn wait_for_replica(&self) -> MutexGuard<'_, Replica> {
-        let soon = self.replica.try_lock_for(Duration::from_millis(1));
-        soon.unwrap_or_else(|| klog_os::event_loops::aside(|| self.replica.lock()))
+        self.replica.lock()
     }
 
     /// Locks the log. Never hold the guard over an `.await`.

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use klog_base::{Counter, Durations, ErrorCode, Gauge, Sharded};
 use klog_net::FrameError;
 use klog_os::Chunk;
-use klog_wire::Fields;
+use klog_wire::fetch::FetchRequest;
+use klog_wire::{Fields, Request as _};
 
 /// One more than the largest served API key.
 pub const KEYS: usize = 95;
@@ -178,6 +179,10 @@ impl RequestStats {
 }
 
 impl ParkedRequest {
+    pub(crate) fn is_fetch(&self) -> bool {
+        self.start.key == FetchRequest::API.key as usize
+    }
+
     /// Counts the request as answered.
     pub fn answered(&self, chunks: &[Chunk]) {
         self.stats.count_answered(self.start, self.start.at.elapsed(), length(chunks));

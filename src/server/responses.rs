@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use super::Server;
 use super::dispatched::{PendingResponse, Refusal};
@@ -15,10 +16,12 @@ use super::quotas::{Throttle, time_polls};
 use super::request_stats::{CloseReason, ParkedRequest};
 use klog_base::millis;
 use klog_net::{Connection, FileSending, PooledBytes};
-use klog_os::{Chunk, StopSignal};
+use klog_os::{Chunk, Deadline, StopSignal};
 
 /// Short responses that are ready together leave in one write, up to this many.
 const SENT_TOGETHER: usize = 8;
+/// A client that has closed only its sending side gets the fetches that end within this time.
+const FETCH_LINGER: Duration = Duration::from_secs(1);
 
 enum Response {
     Pending {
@@ -29,6 +32,14 @@ enum Response {
     Ready(Vec<Chunk>),
     /// The connection closes once the earlier responses are sent.
     Refused,
+}
+
+impl Response {
+    fn abandon_fetch(&mut self) {
+        if matches!(self, Response::Pending { parked, .. } if parked.is_fetch()) {
+            *self = Response::Refused;
+        }
+    }
 }
 
 /// A response, with the memory that it or its request takes.
@@ -142,11 +153,17 @@ impl<'a> Responses<'a> {
         })
     }
 
-    /// Sends the remaining responses. A request runs to its end even if its client has left.
+    /// Sends the remaining responses. A request runs to its end even if its client has left, except
+    /// for a parked fetch: it could hold the connection for days.
     pub async fn finish(&mut self) {
+        let mut linger = Some(Deadline::after(FETCH_LINGER));
         poll_fn(|context| {
             // Parked fetches rely on this wake-up when the node stops.
-            let _ = Pin::new(&mut self.stop).poll(context);
+            let is_stopping = Pin::new(&mut self.stop).poll(context).is_ready();
+            if linger.take_if(|it| !is_stopping && Pin::new(it).poll(context).is_ready()).is_some()
+            {
+                self.queue.iter_mut().for_each(|queued| queued.response.abandon_fetch());
+            }
             self.advance(0, context);
             match self.queue.is_empty() && self.sending.is_none() {
                 true => Poll::Ready(()),

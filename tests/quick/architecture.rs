@@ -84,6 +84,7 @@ fn calls_of_linux_are_in_one_module() {
         "fs::sendfile",
         "fs::syncfs",
         "preadv2",
+        "openat2",
         "fadvise",
         "timerfd",
         "tcp_user_timeout",

@@ -14,9 +14,10 @@ use klog_group::{
     ClassicGroup, ClassicGroupSettings, CommittedOffsets, CoordinatorRecord, Group, JoinGroupReply,
     Now, SyncGroupReply, Ticket,
 };
+use klog_os::event_loops::LoopMutex;
 
 /// A group, shared by requests and the timer.
-pub type SharedGroup = Arc<Mutex<CoordinatedGroup>>;
+pub type SharedGroup = Arc<LoopMutex<CoordinatedGroup>>;
 
 /// A group with its offsets and its waiting requests.
 pub struct CoordinatedGroup {
@@ -126,7 +127,7 @@ impl GroupPartition {
         let id = &copied::text(id);
         let create = || {
             let group = Group::Classic(ClassicGroup::new(id.clone(), settings, now));
-            Arc::new(Mutex::new(CoordinatedGroup::new(group, self.leadership.clone())))
+            Arc::new(LoopMutex::new(CoordinatedGroup::new(group, self.leadership.clone())))
         };
         self.by_id.write().entry(id.clone()).or_insert_with(create).clone()
     }
@@ -134,7 +135,7 @@ impl GroupPartition {
     /// Adds a loaded group.
     pub fn insert(&self, coordinated: CoordinatedGroup) -> SharedGroup {
         let id = coordinated.group.id().clone();
-        let shared = Arc::new(Mutex::new(coordinated));
+        let shared = Arc::new(LoopMutex::new(coordinated));
         self.by_id.write().insert(id, shared.clone());
         shared
     }

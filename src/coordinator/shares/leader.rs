@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::losses::RecentLosses;
 use super::partition::SharePartition;
@@ -19,6 +18,7 @@ use super::state_client::StateClient;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_config::ShareGroupConfig;
 use klog_meta::{Image, NewTopic, share_group_config};
+use klog_os::event_loops::LoopMutex;
 use klog_os::steady_ms;
 use klog_share::ShareKey;
 
@@ -94,7 +94,7 @@ pub struct ShareSession {
 
 pub struct ShareLeader {
     context: Arc<Context>,
-    groups: Mutex<Groups>,
+    groups: LoopMutex<Groups>,
 }
 
 impl std::fmt::Debug for ShareLeader {
@@ -107,7 +107,7 @@ impl ShareLeader {
     pub fn new(states: Arc<StateClient>, create_topic: TopicCreator) -> ShareLeader {
         let (stats, losses) = (ShareStats::default(), RecentLosses::default());
         let context = Arc::new(Context { create_topic, states, stats, losses });
-        ShareLeader { context, groups: Mutex::default() }
+        ShareLeader { context, groups: LoopMutex::default() }
     }
 
     pub fn stats(&self) -> &ShareStats {

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::Bytes;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::MutexGuard;
 use tokio::sync::watch;
 
 use super::leader::Context;
@@ -18,6 +18,7 @@ use crate::leadership::Leadership;
 use klog_base::{ErrorCode, Millis, Offset, Protection};
 use klog_config::{ShareGroupConfig, ShareReset};
 use klog_log::Read;
+use klog_os::event_loops::LoopMutex;
 use klog_os::steady_ms;
 use klog_partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};
 use klog_share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey};
@@ -60,7 +61,7 @@ pub struct SharePartition {
     pub(super) key: ShareKey,
     pub(super) leadership: Leadership,
     pub(super) context: Arc<Context>,
-    pub(super) state: Mutex<State>,
+    pub(super) state: LoopMutex<State>,
     /// The number of finished writes, or the reason why the share partition has ended.
     written: watch::Sender<Result<u64, ErrorCode>>,
 }
@@ -93,7 +94,7 @@ impl SharePartition {
         config: Arc<ShareGroupConfig>,
         context: Arc<Context>,
     ) -> Arc<SharePartition> {
-        let state = Mutex::new(State {
+        let state = LoopMutex::new(State {
             delivery: None,
             config,
             state_epoch: 0,

@@ -3,12 +3,11 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
-
 use crate::leadership::{Durable, Leadership, append_error_code};
 use crate::led_partitions::{LedPartitions, PartitionsNow};
 use crate::topic::{CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, build};
 use klog_base::{ErrorCode, with_causes};
+use klog_os::event_loops::LoopMutex;
 use klog_partition::Storage;
 use klog_record::{Batch, BatchOptions, records};
 use klog_share::{ShareKey, ShareState, StateRecord, StateRecordError, StateUpdate};
@@ -90,7 +89,7 @@ impl States {
 #[derive(Debug)]
 pub(super) struct StatePartition {
     pub leadership: Leadership,
-    pub states: Mutex<States>,
+    pub states: LoopMutex<States>,
 }
 
 /// Each method also returns what its answer has to wait for. All may fail as
@@ -123,7 +122,7 @@ impl ShareCoordinator {
         let mut states = States::default();
         if self.partitions.replay(&leadership, |batch| states.load(batch)) {
             let partition =
-                StatePartition { leadership: leadership.clone(), states: Mutex::new(states) };
+                StatePartition { leadership: leadership.clone(), states: LoopMutex::new(states) };
             self.partitions.loaded(&leadership, Ok(Arc::new(partition)));
         }
     }

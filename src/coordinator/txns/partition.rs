@@ -8,10 +8,11 @@ use bytestring::ByteString;
 use parking_lot::{Mutex, RwLock};
 
 use crate::leadership::{Durable, Leadership};
+use klog_os::event_loops::LoopMutex;
 use klog_txn::{ProducerIdAndEpoch, Transaction};
 
 /// A transactional id, shared by requests and background tasks.
-pub type SharedTxn = Arc<Mutex<CoordinatedTxn>>;
+pub type SharedTxn = Arc<LoopMutex<CoordinatedTxn>>;
 
 #[derive(Default)]
 pub struct CoordinatedTxn {
@@ -55,7 +56,7 @@ impl TxnPartition {
             state: Some(state),
             ..CoordinatedTxn::default()
         };
-        let shared = |(id, state)| (id, Arc::new(Mutex::new(coordinated(state))));
+        let shared = |(id, state)| (id, Arc::new(LoopMutex::new(coordinated(state))));
         let by_id = loaded.into_iter().map(shared).collect();
         TxnPartition { leadership, by_id: RwLock::new(by_id), unfinished: Mutex::new(unfinished) }
     }

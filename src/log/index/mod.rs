@@ -20,7 +20,8 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 
 use crate::error::StorageError;
-use klog_os::{Disk, OpenMode};
+use klog_os::event_loops::aside;
+use klog_os::{Disk, FileSlice, OpenMode};
 pub use txn_index::{AbortedTxn, TxnIndexEntry, TxnIndexState, are_sound};
 
 pub trait IndexEntry: Copy + PartialEq + std::fmt::Debug {
@@ -201,11 +202,16 @@ impl<E: IndexEntry> Index<E> {
             }
             Err(error) => return Err(fail("open")(error)),
         };
-        if file.len().map_err(fail("stat"))? == 0 {
+        let len = file.len().map_err(fail("stat"))? as usize;
+        if len == 0 {
             return Ok(read(Entries::Live(&[])));
         }
         match file.map().map_err(fail("map"))? {
-            Some(map) => Ok(read(Entries::File(trimmed::<E>(&map)))),
+            Some(map) => {
+                let read = || read(Entries::File(trimmed::<E>(&map)));
+                let is_cached = FileSlice { file, position: 0, len }.is_cached();
+                Ok(if is_cached { read() } else { aside(read) })
+            }
             None => {
                 let bytes = disk.read(&self.path).map_err(fail("read"))?.unwrap_or_default();
                 Ok(read(Entries::File(trimmed::<E>(&bytes))))

@@ -7,9 +7,11 @@
 //! Without [`enable`], as in a program that embeds a broker, tasks stay on their runtime.
 
 mod balance;
+mod mutex;
 
 use std::cell::Cell;
 use std::future::poll_fn;
+use std::mem::replace;
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -19,6 +21,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, Runtime};
 
+pub use self::mutex::LoopMutex;
 use crate::with_alarm;
 
 /// Loads are measured over this time.
@@ -39,11 +42,16 @@ pub fn enable(count: usize) {
     LOOPS.get_or_init(|| Mutex::new(EventLoops { started, loads, measured: Instant::now() }));
 }
 
+/// Whether this thread belongs to a loop.
+pub(crate) fn is_loop() -> bool {
+    IS_LOOP.get()
+}
+
 /// Runs `work`, which may wait for a disk or a lock. On a loop, another thread serves the other
 /// tasks meanwhile.
 pub fn aside<T>(work: impl FnOnce() -> T) -> T {
     fn run(work: &mut dyn FnMut()) {
-        if IS_LOOP.get() { tokio::task::block_in_place(work) } else { work() }
+        if is_loop() { tokio::task::block_in_place(work) } else { work() }
     }
     let (mut work, mut result) = (Some(work), None);
     run(&mut || result = work.take().map(|work| work()));
@@ -51,10 +59,40 @@ pub fn aside<T>(work: impl FnOnce() -> T) -> T {
 }
 
 struct EventLoops {
-    /// Each loop, with the time that it had worked at the last measurement.
-    started: Vec<Option<(Runtime, Duration)>>,
+    started: Vec<Option<EventLoop>>,
     loads: Vec<f32>,
     measured: Instant,
+}
+
+/// A loop, with its counters at the last measurement.
+struct EventLoop {
+    runtime: Runtime,
+    worked: Duration,
+    /// Counts each sleep and each wake-up, so the number is even while the loop is awake.
+    turns: u64,
+}
+
+impl EventLoop {
+    /// `None` if the system has no descriptors or threads left.
+    fn start(number: usize) -> Option<EventLoop> {
+        // tokio panics if it gets no thread.
+        std::thread::Builder::new().spawn(|| ()).ok()?.join().ok()?;
+        let mut builder = Builder::new_multi_thread();
+        builder.worker_threads(1).enable_all().thread_name(format!("loop-{number}"));
+        let runtime = builder.on_thread_start(|| IS_LOOP.set(true)).build().ok()?;
+        Some(EventLoop { runtime, worked: Duration::ZERO, turns: 0 })
+    }
+
+    /// The load in the `period` since the last call.
+    fn measure(&mut self, period: Duration) -> f32 {
+        let metrics = self.runtime.metrics();
+        let (worked, turns) =
+            (metrics.worker_total_busy_duration(0), metrics.worker_park_unpark_count(0));
+        // tokio counts work only after it has ended, so a stuck loop would seem idle.
+        let has_not_slept = replace(&mut self.turns, turns) == turns && turns.is_multiple_of(2);
+        let worked = worked.saturating_sub(replace(&mut self.worked, worked));
+        if has_not_slept { 1.0 } else { worked.div_duration_f32(period) }
+    }
 }
 
 impl EventLoops {
@@ -65,23 +103,16 @@ impl EventLoops {
         }
         self.measured = now;
         for (started, load) in self.started.iter_mut().zip(&mut self.loads) {
-            *load = started.as_mut().map_or(0.0, |(runtime, before)| {
-                let worked = runtime.metrics().worker_total_busy_duration(0);
-                worked.saturating_sub(std::mem::replace(before, worked)).div_duration_f32(period)
-            });
+            *load = started.as_mut().map_or(0.0, |started| started.measure(period));
         }
     }
 
-    /// `None` if the system has no descriptors for another loop.
     fn start(&mut self, number: usize) -> Option<Handle> {
         let started = &mut self.started[number];
         if started.is_none() {
-            let mut builder = Builder::new_multi_thread();
-            builder.worker_threads(1).enable_all().thread_name(format!("loop-{number}"));
-            let runtime = builder.on_thread_start(|| IS_LOOP.set(true)).build().ok()?;
-            *started = Some((runtime, Duration::ZERO));
+            *started = EventLoop::start(number);
         }
-        started.as_ref().map(|(runtime, _)| runtime.handle().clone())
+        started.as_ref().map(|started| started.runtime.handle().clone())
     }
 }
 
@@ -177,5 +208,27 @@ mod tests {
             done.send(aside(|| receiver.recv_timeout(Duration::from_secs(30)))).unwrap();
         });
         assert_eq!(result.await, Ok(Ok(())));
+    }
+
+    #[test]
+    fn task_that_waits_for_a_lock_leaves_its_loop_running() {
+        let (started, lock) = (EventLoop::start(0).unwrap(), Arc::new(LoopMutex::new(())));
+        let (_held, wanted) = (lock.lock(), lock.clone());
+        let (sender, receiver) = mpsc::channel();
+        started.runtime.spawn(async move {
+            tokio::spawn(async move { sender.send(()) });
+            drop(wanted.lock());
+        });
+        assert_eq!(receiver.recv_timeout(Duration::from_secs(30)), Ok(()));
+    }
+
+    #[test]
+    fn stuck_loop_counts_as_busy() {
+        let mut started = EventLoop::start(0).unwrap();
+        let ((begun, has_begun), (_release, released)) = (mpsc::channel(), mpsc::channel::<()>());
+        started.runtime.spawn(async move { begun.send(()).map(|()| released.recv()) });
+        has_begun.recv().unwrap();
+        started.measure(PERIOD);
+        assert_eq!(started.measure(PERIOD), 1.0);
     }
 }

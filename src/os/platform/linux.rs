@@ -5,11 +5,12 @@ use std::io::{self, IoSliceMut};
 use std::num::NonZeroU64;
 use std::os::fd::{AsFd as _, BorrowedFd};
 use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::fs::FileExt as _;
 use std::os::unix::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rustix::fs::{Advice, fadvise, fstatfs};
+use rustix::fs::{Advice, CWD, Mode, OFlags, ResolveFlags, fadvise, fstatfs, openat2};
 use rustix::io::{Errno, ReadWriteFlags, preadv2};
 use rustix::process::{getpid, getpriority_process, setpriority_process};
 use rustix::time::{
@@ -69,6 +70,22 @@ pub fn has_unread(pipe: BorrowedFd<'_>) -> bool {
 pub(crate) fn is_cached(file: BorrowedFd<'_>, position: u64) -> bool {
     let found = preadv2(file, &mut [IoSliceMut::new(&mut [0])], position, ReadWriteFlags::NOWAIT);
     found != Err(Errno::AGAIN)
+}
+
+/// Reads the bytes that are in the page cache. `None` if the first one is not there.
+pub(crate) fn read_cached(file: &File, out: &mut [u8], position: u64) -> Option<io::Result<usize>> {
+    match preadv2(file, &mut [IoSliceMut::new(out)], position, ReadWriteFlags::NOWAIT) {
+        Ok(count @ 1..) => Some(Ok(count)),
+        Err(Errno::AGAIN) => None,
+        // Some file systems lack the flag, and Linux 5.9 and 5.10 may report a false end with it.
+        _ => Some(file.read_at(out, position)),
+    }
+}
+
+/// Opens an existing file if that needs no disk.
+pub(crate) fn open_cached(path: &Path, is_written: bool) -> Option<File> {
+    let flags = OFlags::CLOEXEC | if is_written { OFlags::RDWR } else { OFlags::RDONLY };
+    openat2(CWD, path, flags, Mode::empty(), ResolveFlags::CACHED).ok().map(File::from)
 }
 
 /// Asks the kernel to load a range into the page cache.

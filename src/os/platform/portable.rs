@@ -4,8 +4,9 @@ use std::ffi::CStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::BorrowedFd;
+use std::os::unix::fs::FileExt as _;
 use std::os::unix::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 pub const IS_LINUX: bool = false;
@@ -47,6 +48,14 @@ pub fn has_unread(pipe: BorrowedFd<'_>) -> bool {
 /// The sender of an uncached range waits for the disk.
 pub(crate) fn is_cached(_file: BorrowedFd<'_>, _position: u64) -> bool {
     true
+}
+
+pub(crate) fn read_cached(file: &File, out: &mut [u8], position: u64) -> Option<io::Result<usize>> {
+    Some(file.read_at(out, position))
+}
+
+pub(crate) fn open_cached(_path: &Path, _is_written: bool) -> Option<File> {
+    None
 }
 
 pub(crate) fn read_ahead(_file: BorrowedFd<'_>, _position: u64, _len: u64) {}

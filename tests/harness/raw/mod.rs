@@ -75,6 +75,10 @@ impl Raw {
         }
     }
 
+    pub fn close_sending(&mut self) {
+        self.stream.shutdown(std::net::Shutdown::Write).expect("the connection is open");
+    }
+
     /// Like [`Raw::is_closed`], with another deadline.
     pub fn is_closed_within(&mut self, timeout: Duration) -> bool {
         self.stream.set_read_timeout(Some(timeout)).expect("a deadline can be set");

@@ -42,6 +42,16 @@ fn flood(mut raw: Raw, topic: &str, is_done: &AtomicBool) {
 }
 
 #[test]
+fn parked_fetch_ends_soon_after_its_client_has_left() {
+    let (server, _data) = fresh();
+    let mut raw = Raw::connect(&server.address);
+    raw.make_topic("t");
+    raw.send(12, &FetchRequest { min_bytes: 1, ..fetch("t", 0, 3_600_000) });
+    raw.close_sending();
+    assert!(raw.is_closed());
+}
+
+#[test]
 fn busy_connections_spread_and_keep_their_order() {
     let (server, _data) = fresh();
     assert_eq!(loops(&server), 0, "a node without clients has no loop");
