@@ -62,7 +62,9 @@ impl Replica {
             leader_epoch: epoch,
             offset: log.end(),
             last_epoch: log.latest_epoch(),
-            log_start: log.start(),
+            // DeleteRecords waits for this start. A replica that knows none of the bucket reads the
+            // manifest before it leads.
+            log_start: if log.bucket_start().is_some() { log.first_offset() } else { log.start() },
         })
     }
 

@@ -134,6 +134,24 @@ fn kills_pauses_and_outages_lose_no_record() {
 }
 
 #[test]
+fn trim_in_the_bucket_survives_the_death_of_the_leader() {
+    let mut nodes = three_peers();
+    nodes.klog(&format!("topics create t {SMALL_TOPIC}")).text();
+    produce(&nodes, 0..100);
+    (1..=3).for_each(|node| until_mostly_remote(&nodes, node));
+    let leader = nodes.leader();
+    nodes.klog("topics trim t --before 30 --yes").text();
+    // The next leader cannot learn the start from the manifest.
+    fs::rename(bucket(&nodes), nodes.path("away")).unwrap();
+    nodes.kill(leader);
+    let earliest = until("another replica leads", || {
+        let ask = |node| Raw::connect(nodes.at(node)).list("t", -2, -1);
+        nodes.running().into_iter().map(ask).find(|listed| listed.error_code == 0)
+    });
+    assert_eq!(earliest.offset, 30);
+}
+
+#[test]
 fn original_disks_take_the_bucket_back_from_their_backup() {
     let mut nodes = three_peers();
     nodes.klog(&format!("topics create t -r 3 {SMALL_TOPIC}")).text();
