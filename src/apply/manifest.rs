@@ -58,8 +58,11 @@ impl Manifest {
         parsers: ValueParsers,
     ) -> Result<Manifest, Vec<Problem>> {
         let mut reader = Reader { parsers, manifest: Manifest::default(), problems: Vec::new() };
+        let mut aliased = 0;
         for (file, text) in sources {
-            let Some(mut documents) = reader.ok(yaml::parse(file, text)) else { continue };
+            let Some(mut documents) = reader.ok(yaml::parse(file, text, &mut aliased)) else {
+                continue;
+            };
             documents.retain(|document| !matches!(*document.value, Value::Null));
             // A failed export leaves an empty file, and the cluster would seem to match.
             if documents.is_empty() {

@@ -9,7 +9,7 @@ use saphyr_parser::{Event, Parser, ScalarStyle};
 
 /// A valid file has four levels. The limit keeps recursion off the end of the stack.
 const MAX_DEPTH: usize = 16;
-/// The most bytes that the aliases of a file may stand for.
+/// The most bytes that the aliases of all files may stand for.
 const MAX_ALIASED: usize = 16 << 20;
 /// The bytes that a key or value counts beside its text.
 const NODE_BYTES: usize = 16;
@@ -72,11 +72,11 @@ pub struct Entry {
     pub node: Node,
 }
 
-/// The documents of a file.
+/// The documents of a file. `aliased` counts the bytes that the aliases of all files stand for.
 ///
 /// # Errors
 /// The first error of syntax.
-pub fn parse(file: &str, text: &str) -> Result<Vec<Node>, Problem> {
+pub fn parse(file: &str, text: &str, aliased: &mut usize) -> Result<Vec<Node>, Problem> {
     let text = without_typography(text);
     let place = Place { file: file.into(), line: 1 };
     let is_tabbed = |line: &str| line.trim_start_matches(' ').starts_with('\t');
@@ -87,10 +87,11 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Node>, Problem> {
         place,
         anchors: HashMap::new(),
         written: 0,
-        aliased: 0,
+        aliased: *aliased,
     };
     let mut documents = Vec::new();
     let read = reader.documents(&mut documents);
+    *aliased = reader.aliased;
     // The width of a tab is unknown, and with it the level of its line. JSON has no levels.
     match tabbed.filter(|_| !text.trim_start().starts_with('{')) {
         Some(at) => Err(Place { line: at + 1, ..reader.place }

@@ -139,6 +139,11 @@ fn folder_with_a_dangling_link_or_huge_aliases_is_refused() {
     let text = format!("x-0: &a0 text\n{}topics: {{}}\n", String::from_iter(doubled));
     fs::write(home.path().join("a.yaml"), text).expect("room");
     assert_fails(apply(), &["the aliases expand to more than 16 MiB"]);
+    let (first, rest) = (home.path().join("a.yaml"), home.path().join("b.yaml"));
+    let half =
+        format!("x-0: &a {}\nx-1: [{}]\ntopics: {{}}\n", "x".repeat(10_000), "*a,".repeat(1000));
+    [first, rest].iter().for_each(|file| fs::write(file, &half).expect("room"));
+    assert_fails(apply(), &["b.yaml:2", "the aliases expand to more than 16 MiB"]);
     symlink("gone", home.path().join("team")).expect("a link");
     assert_fails(apply(), &["team is a link to nothing"]);
 }
