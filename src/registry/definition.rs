@@ -70,8 +70,12 @@ impl Definition {
     }
 
     pub(super) fn has_annotations_of(&self, other: &Definition) -> bool {
-        annotations::are_equal(&self.metadata, &other.metadata)
-            && annotations::are_equal(&self.rule_set, &other.rule_set)
+        annotations::are_equal(&self.metadata, &other.metadata) && self.has_rules_of(other)
+    }
+
+    /// Whether both have the same rules, such as those that decrypt a field.
+    pub fn has_rules_of(&self, other: &Definition) -> bool {
+        annotations::are_equal(&self.rule_set, &other.rule_set)
     }
 
     fn hash_of_text(&self) -> Md5 {

@@ -133,6 +133,12 @@ impl Change {
         serde_json::from_slice(value?).ok().map(|Id { id }| Change::HighestId(id))
     }
 
+    /// The key as klog writes it, for a key that may have another order of fields or other spaces.
+    pub(super) fn usual_key(key: &[u8]) -> Option<Vec<u8>> {
+        let Key { keytype, subject, version, .. } = serde_json::from_slice(key).ok()?;
+        Some(key_of(keytype, subject, version))
+    }
+
     /// The key and the value.
     pub fn to_record(&self) -> (Vec<u8>, Option<Vec<u8>>) {
         fn record(
@@ -140,9 +146,8 @@ impl Change {
             (subject, version): (Option<&str>, Option<i32>),
             value: Option<impl Serialize>,
         ) -> (Vec<u8>, Option<Vec<u8>>) {
-            let (keytype, magic) = (keytype.to_owned(), i32::from(version.is_some()));
-            let key = Key { keytype, subject: subject.map(str::to_owned), version, magic };
-            (bytes(&key), value.map(|rest| bytes(&WithKey { subject, version, rest })))
+            let key = key_of(keytype.to_owned(), subject.map(str::to_owned), version);
+            (key, value.map(|rest| bytes(&WithKey { subject, version, rest })))
         }
         match self {
             Change::Version { subject, version, value } => {
@@ -163,6 +168,10 @@ impl Change {
             Change::HighestId(id) => (HIGHEST_ID_KEY.to_vec(), Some(bytes(&json!({ "id": id })))),
         }
     }
+}
+
+fn key_of(keytype: String, subject: Option<String>, version: Option<i32>) -> Vec<u8> {
+    bytes(&Key { keytype, subject, version, magic: i32::from(version.is_some()) })
 }
 
 fn bytes(value: &impl Serialize) -> Vec<u8> {

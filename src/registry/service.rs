@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use imbl::OrdSet;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
@@ -83,6 +84,8 @@ struct Replayed {
     /// change its timestamps and compression.
     awaited: Option<(i64, Arc<[KeyAndValue]>)>,
     has_awaited: bool,
+    /// klog's form of a key, and the form in which another registry has stored a value under it.
+    other_keys: OrdSet<(Vec<u8>, Vec<u8>)>,
 }
 
 /// Ends the work of a request with its future, which a closed connection drops.
@@ -211,7 +214,7 @@ impl<S: Store> Registry<S> {
     ) -> Result<bool, ApiError> {
         let producer =
             BatchProducer { id: BASE_PRODUCER_ID + seen.next, epoch: 0, base_sequence: 0 };
-        let records: Arc<[_]> = changes.iter().map(Change::to_record).collect();
+        let records: Arc<[_]> = changes.iter().flat_map(|it| seen.records_of(it)).collect();
         let batch =
             batch_of(&records, producer, self.store.now()).ok_or(ApiError::RecordTooLarge)?;
         {
@@ -285,6 +288,16 @@ impl<S: Store> Registry<S> {
 }
 
 impl Replayed {
+    /// Compaction compares the bytes of keys, so a tombstone needs every form of its key.
+    fn records_of(&self, change: &Change) -> Vec<KeyAndValue> {
+        let (key, value) = change.to_record();
+        let others = self.other_keys.range((key.clone(), Vec::new())..);
+        let others = others.take_while(|(usual, _)| *usual == key && value.is_none());
+        let mut records = Vec::from_iter(others.map(|(_, other)| (other.clone(), None)));
+        records.push((key, value));
+        records
+    }
+
     fn replay(mut self, bytes: Bytes) -> Result<Replayed, StoreError> {
         // A fetch may end within a batch.
         for batch in split_any(bytes).map_while(Result::ok) {
@@ -335,6 +348,11 @@ impl Replayed {
             Change::salvage(value)
         });
         let Some(mut change) = change else { return };
+        if let Some(key) = key
+            && let Some(usual) = Change::usual_key(key).filter(|usual| usual != key)
+        {
+            self.other_keys.insert((usual, key.to_vec()));
+        }
         if let Change::Version { value: Some(value), .. } = &mut change {
             value.timestamp = Some(timestamp);
         }

@@ -96,7 +96,6 @@ impl<'a> Catalog<'a> {
         }
     }
 
-    /// Empty for a GUID in a registry.
     pub async fn subjects_of(
         &self,
         id: SchemaId,
@@ -106,7 +105,9 @@ impl<'a> Catalog<'a> {
             (Catalog::Registry(client), SchemaId::Number(id)) => {
                 client.subjects_for(id, subject).await
             }
-            (Catalog::Registry(_), SchemaId::Guid(_)) => Ok(Vec::new()),
+            (Catalog::Registry(client), SchemaId::Guid(_)) => {
+                Ok(client.subjects_of_guid(id).await?.into_iter().map(|it| it.0).collect())
+            }
             (Catalog::Stored(all), _) => Ok(with_id(all, id).map(|it| it.0.clone()).collect()),
         }
     }

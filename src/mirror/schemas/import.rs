@@ -1,6 +1,6 @@
 //! Compares a schema on both sides, and copies its subjects with their ids and versions.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use klog_registry::{Definition, Reference, context_of, qualified};
 use klog_schema::Schema;
@@ -10,7 +10,7 @@ use klog_schema::limits::MAX_IMPORT_DEPTH;
 use super::catalog::Catalog;
 use super::{Purpose, SchemaFault};
 use crate::error::MirrorError;
-use crate::folder;
+use crate::folder::{self, Versions};
 use crate::job::{MirrorJob, Place, Side};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,16 +28,22 @@ pub struct Import<'a> {
     purpose: Purpose,
     from: Catalog<'a>,
     to: Catalog<'a>,
-    /// The target's subjects that were begun since [`Self::begin`]. References may form a circle.
-    begun: HashSet<String>,
+    /// The target's subjects that were begun since [`Self::begin`]. Subjects may refer to each other.
+    begun: HashMap<String, SubjectCopy>,
     has_added: bool,
+}
+
+/// The versions of a subject that are still to be copied, and those that the target had.
+struct SubjectCopy {
+    left: Versions,
+    present: Versions,
 }
 
 impl<'a> Import<'a> {
     pub fn new(job: &'a MirrorJob, purpose: Purpose) -> Import<'a> {
         let [from, to] =
             [&job.registries.from, &job.registries.to].map(|it| Catalog::new(it.as_ref()));
-        Import { job, purpose, from, to, begun: HashSet::new(), has_added: false }
+        Import { job, purpose, from, to, begun: HashMap::new(), has_added: false }
     }
 
     fn is_backup(&self) -> bool {
@@ -88,10 +94,10 @@ impl<'a> Import<'a> {
             self.target_has(id, renamed, &definition).await?;
         }
         if subjects.is_empty() || subjects.iter().any(|it| it == usual) {
-            self.subject(usual, renamed, 0).await?;
+            self.subject(usual, renamed).await?;
         } else {
             for subject in subjects {
-                self.subject(&subject, &subject, 0).await?;
+                self.subject(&subject, &subject).await?;
             }
         }
         if let (Place::Folder(path), Catalog::Stored(subjects)) = (&self.job.to, &self.to)
@@ -146,7 +152,9 @@ impl<'a> Import<'a> {
         if one == other {
             return Ok(true);
         }
-        if !one.references.iter().all(|it| other.references.contains(it)) {
+        if !one.has_rules_of(other)
+            || !one.references.iter().all(|it| other.references.contains(it))
+        {
             return Ok(false);
         }
         let imports = match (&self.from, &self.to) {
@@ -189,24 +197,47 @@ impl<'a> Import<'a> {
         Ok(())
     }
 
-    /// Copies all versions to the subject `name`, each after those that it refers to.
-    async fn subject(
+    /// Copies all versions to the subject `name`, and all subjects that they refer to.
+    async fn subject(&mut self, subject: &str, name: &str) -> Result<(), SchemaFault> {
+        let mut referred = Vec::new();
+        self.versions(subject, name, i32::MAX, 0, &mut referred).await?;
+        while let Some(next) = referred.pop() {
+            self.versions(&next, &next, i32::MAX, 0, &mut referred).await?;
+        }
+        Ok(())
+    }
+
+    /// Copies the versions up to `last`, each after those that it refers to. Adds their subjects to
+    /// `referred`.
+    async fn versions(
         &mut self,
         subject: &str,
         name: &str,
+        last: i32,
         depth: usize,
+        referred: &mut Vec<String>,
     ) -> Result<(), SchemaFault> {
-        if depth > MAX_IMPORT_DEPTH || !self.begun.insert(name.to_owned()) {
+        if depth > MAX_IMPORT_DEPTH {
             return Ok(());
         }
-        let present = self.to.versions(name).await?;
-        for (version, it) in self.from.versions(subject).await? {
+        if !self.begun.contains_key(name) {
+            let (present, left) =
+                (self.to.versions(name).await?, self.from.versions(subject).await?);
+            self.begun.insert(name.to_owned(), SubjectCopy { left, present });
+        }
+        while let Some(copy) = self.begun.get_mut(name)
+            && let Some(next) = copy.left.first_entry().filter(|next| *next.key() <= last)
+        {
+            let (version, it) = next.remove_entry();
+            let present = copy.present.remove(&version);
             for reference in &it.definition.references {
-                let referred = qualified(context_of(subject), &reference.subject);
-                Box::pin(self.subject(&referred, &referred, depth + 1)).await?;
+                let other = qualified(context_of(subject), &reference.subject);
+                Box::pin(self.versions(&other, &other, reference.version, depth + 1, referred))
+                    .await?;
+                referred.push(other);
             }
             let has_id = self.target_has(SchemaId::Number(it.id), name, &it.definition).await?;
-            match present.get(&version) {
+            match present {
                 Some(other)
                     if has_id && self.are_alike(&it.definition, &other.definition).await? => {}
                 // A folder follows a subject that was deleted and registered again.

@@ -13,6 +13,9 @@ use klog_base::Order as _;
 
 type Answer = Result<Outcome, ApiError>;
 
+/// The bytes that the parameter `format` may add to a list: many small schemas can refer to a large one.
+const MAX_LIST_GROWTH: usize = 32 << 20;
+
 impl<'a> Call<'a> {
     /// The visible versions under the parameter `subjectPrefix`; `:*:` stands for all contexts.
     fn listed(&self) -> impl Iterator<Item = &'a Version> {
@@ -65,8 +68,15 @@ impl<'a> Call<'a> {
                 aliases.entry(meant).or_default().push(name);
             }
         }
+        let mut growth = 0;
         let shown = self.paged(groups.filter_map(<[_]>::last).filter(has_rule)).map(|it| {
             let mut body = self.describe(it)?;
+            let text = body["schema"].as_str().unwrap_or_default();
+            growth += text.len().saturating_sub(it.definition.schema.len());
+            if growth > MAX_LIST_GROWTH {
+                let text = "this format makes the list too long; use offset and limit";
+                return Err(ApiError::BadRequest(text.to_owned()));
+            }
             if let Some(names) = aliases.get(&*it.subject) {
                 body["aliases"] = json!(names);
             }

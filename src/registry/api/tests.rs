@@ -265,3 +265,25 @@ fn contexts_of_a_taken_over_topic_keep_their_ids_apart() {
     assert_eq!(it.ask("GET /schemas/ids/1/schema?subject=:.east:"), ok(INT));
     assert_eq!(it.ask("GET /contexts"), ok([".", ".east"]));
 }
+
+#[test]
+fn list_that_a_format_would_multiply_is_refused() {
+    let mut it = Registry::default();
+    let large = json!({ "type": "fixed", "name": "F", "size": 1, "doc": "x".repeat(3 << 20) });
+    let mut store = |subject: &str, id: usize, schema: Value, references: Value| {
+        let key = json!({ "keytype": "SCHEMA", "subject": subject, "version": id });
+        let value = json!({ "id": id, "schema": schema.to_string(), "references": references });
+        it.append((key.to_string().into(), Some(value.to_string().into())));
+    };
+    store("large", 1, large, json!([]));
+    for id in 2..20 {
+        store(
+            "small",
+            id,
+            json!(["F"]),
+            json!([{ "name": "F", "subject": "large", "version": 1 }]),
+        );
+    }
+    assert_eq!(it.ask("GET /schemas?format=resolved").err(), Some(400));
+    assert!(it.ask("GET /schemas?format=resolved&limit=3").is_ok());
+}

@@ -36,7 +36,7 @@ impl RegistryClient {
         let owner = match id {
             _ if definition.references.is_empty() => None,
             SchemaId::Number(id) => self.owners(id, &query).await?.pop(),
-            SchemaId::Guid(_) => self.context_of_guid(id, subject).await?,
+            SchemaId::Guid(_) => self.owner_of_guid(id, subject).await?,
         };
         self.parse(owner.as_deref().unwrap_or(subject), &definition).await
     }
@@ -50,6 +50,19 @@ impl RegistryClient {
     pub async fn subjects_for(&self, id: i32, subject: &str) -> Result<Vec<String>> {
         let (_, query) = self.hinted(SchemaId::Number(id), subject).await?;
         self.http.list(&format!("/schemas/ids/{id}/subjects?deleted=true{query}")).await
+    }
+
+    /// The subjects that have a GUID, also deleted ones, each with its id there. Empty with a
+    /// registry that lacks this list.
+    pub async fn subjects_of_guid(&self, guid: SchemaId) -> Result<Vec<(String, i32)>> {
+        let all: Option<Vec<ContextId>> =
+            found(self.http.get(&format!("/schemas/guids/{guid}/ids")).await)?;
+        let mut subjects = Vec::new();
+        for ContextId { context, id } in all.unwrap_or_default() {
+            let query = format!("&subject={}", escaped(&format!(":{context}:")));
+            subjects.extend(self.owners(id, &query).await?.into_iter().map(|owner| (owner, id)));
+        }
+        Ok(subjects)
     }
 
     /// Also returns the part of a query that selects the same context again.
@@ -70,8 +83,10 @@ impl RegistryClient {
         let number = match id {
             SchemaId::Number(number) => number,
             SchemaId::Guid(_) => {
-                let Some(definition) = found(self.definition(id).await)? else { return Ok(None) };
-                return self.look_up(subject, &definition, false).await;
+                let owners = self.subjects_of_guid(id).await?;
+                let own = owners.into_iter().find(|(owner, _)| owner == subject);
+                let Some((_, number)) = own else { return self.look_up_guid(id, subject).await };
+                number
             }
         };
         let path =
@@ -81,25 +96,22 @@ impl RegistryClient {
         self.version(subject, VersionChoice::Number(place.version), true).await.map(Some)
     }
 
+    async fn look_up_guid(&self, guid: SchemaId, subject: &str) -> Result<Option<Registered>> {
+        let Some(definition) = found(self.definition(guid).await)? else { return Ok(None) };
+        self.look_up(subject, &definition, false).await
+    }
+
     /// Empty with a registry that lacks this list, and so has no contexts.
     async fn owners(&self, id: i32, query: &str) -> Result<Vec<String>> {
         let path = format!("/schemas/ids/{id}/subjects?deleted=true{query}");
         Ok(found(self.http.get(&path).await)?.unwrap_or_default())
     }
 
-    /// The context in which `subject` has the schema, or else the first that has it.
-    async fn context_of_guid(&self, guid: SchemaId, subject: &str) -> Result<Option<String>> {
-        let all: Option<Vec<ContextId>> =
-            found(self.http.get(&format!("/schemas/guids/{guid}/ids")).await)?;
-        let mut first = None;
-        for ContextId { context, id } in all.unwrap_or_default() {
-            let context = format!(":{context}:");
-            let owners = self.owners(id, &format!("&subject={}", escaped(&context))).await?;
-            if owners.iter().any(|it| it == subject || it.strip_prefix(&context) == Some(subject)) {
-                return Ok(Some(context));
-            }
-            first.get_or_insert(context);
-        }
-        Ok(first)
+    /// `subject` in a context in which it has the schema, or else the first subject that has it.
+    async fn owner_of_guid(&self, guid: SchemaId, subject: &str) -> Result<Option<String>> {
+        let owners = self.subjects_of_guid(guid).await?;
+        let is_meant = |owner: &str| [owner, &owner[context_of(owner).len()..]].contains(&subject);
+        let owner = owners.iter().find(|(owner, _)| is_meant(owner)).or(owners.first());
+        Ok(owner.map(|(owner, _)| owner.clone()))
     }
 }

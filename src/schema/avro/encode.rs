@@ -127,6 +127,8 @@ impl Encoder<'_> {
             }
             (Type::Fixed { size, form, .. }, _) => match self.binary(json, *form, *size)? {
                 bytes if bytes.len() == *size => self.out.extend(bytes),
+                // Java pads or cuts a default.
+                _ if self.is_check => {}
                 _ => return Err(expected(&format!("a value of {size} bytes"), json)),
             },
             (Type::Enum { symbols, .. }, _) => {
@@ -165,6 +167,11 @@ impl Encoder<'_> {
         let mut given = vec![None; record.fields.len()];
         for (name, value) in members {
             let Some(at) = record.positions.get(&**name) else {
+                // Java ignores such a member of a default.
+                if self.in_default {
+                    self.charge(BYTES_PER_STEP);
+                    continue;
+                }
                 let fault = format!("{} has no such field", record.name.full);
                 return Err(Mismatch::new(fault).in_field(name));
             };

@@ -135,6 +135,14 @@ fn canonical_text_ignores_layout_but_keeps_defaults() {
 }
 
 #[test]
+fn defaults_that_java_reads_are_valid() {
+    let text = r#"{"type":"record","name":"R","fields":[
+        {"name":"a","type":{"type":"fixed","name":"F","size":4},"default":""},
+        {"name":"b","type":{"type":"record","name":"I","fields":[]},"default":{"removed":1}}]}"#;
+    assert_eq!(avro(text).check_defaults(), Ok(()));
+}
+
+#[test]
 fn invalid_default_is_found_only_on_request() {
     let text =
         r#"{"type":"record","name":"R","fields":[{"name":"a","type":"int","default":null}]}"#;

@@ -199,23 +199,16 @@ fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
                 .try_for_each(|(at, item)| check_digits(kind, item).map_err(|it| it.in_item(at)));
         }
         (Kind::Message(message), Json::Object(members)) => {
-            let mut names = HashSet::new();
+            let (mut seen, packed) = (HashSet::new(), partial::packed_in(message, json));
             return members.iter().try_for_each(|(name, value)| {
-                if !names.insert(name) {
+                let (identity, kind) = match &packed {
+                    Some(of) if name == "value" => (None, Some(Kind::Message(of.clone()))),
+                    _ => member(message, name),
+                };
+                if !seen.insert(identity.ok_or(name)) {
                     return Err(Mismatch::new("the field occurs twice").in_field(name));
                 }
-                let field = match message.full_name() {
-                    "google.protobuf.Struct"
-                    | "google.protobuf.Value"
-                    | "google.protobuf.ListValue" => Some(kind.clone()),
-                    _ if message.is_map_entry() => message.get_field(2).map(|it| it.kind()),
-                    _ => message
-                        .get_field_by_name(name)
-                        .or_else(|| message.get_field_by_json_name(name))
-                        .map(|it| it.kind()),
-                };
-                field
-                    .map_or(Ok(()), |kind| check_digits(&kind, value))
+                kind.map_or(Ok(()), |kind| check_digits(&kind, value))
                     .map_err(|it| it.in_field(name))
             });
         }
@@ -258,6 +251,24 @@ fn check_digits(kind: &Kind, json: &Json<'_>) -> Result<(), Mismatch> {
         }
     };
     if is_exact { Ok(()) } else { Err(Mismatch::new(format!("{digits} would be rounded"))) }
+}
+
+/// The number of the field or map key that a JSON name means, if it has one, and the value's type.
+/// `order_id` and `orderId` are one field, and `1` and `01` one key.
+fn member(message: &MessageDescriptor, name: &str) -> (Option<i128>, Option<Kind>) {
+    const FREE_FORM: [&str; 3] =
+        ["google.protobuf.Struct", "google.protobuf.Value", "google.protobuf.ListValue"];
+    if FREE_FORM.contains(&message.full_name()) {
+        return (None, Some(Kind::Message(message.clone())));
+    }
+    if message.is_map_entry() {
+        let [key, value] = [1, 2].map(|number| message.get_field(number).map(|it| it.kind()));
+        return (name.parse().ok().filter(|_| key != Some(Kind::String)), value);
+    }
+    let field = message.get_field_by_name(name).or_else(|| message.get_field_by_json_name(name));
+    let extension = || message.get_extension_by_json_name(name).map(|it| (it.number(), it.kind()));
+    let found = field.map(|it| (it.number(), it.kind())).or_else(extension);
+    found.map(|(number, kind)| (i128::from(number), kind)).unzip()
 }
 
 /// Readers refuse a message of proto2 that lacks a required field.

@@ -58,6 +58,13 @@ fn packed_type(any: &MessageDescriptor, url: &str) -> Option<MessageDescriptor> 
     any.parent_pool().get_message_by_name(url.rsplit_once('/')?.1)
 }
 
+/// The well-known type whose JSON an `Any` has under the name `value`.
+pub fn packed_in(any: &MessageDescriptor, json: &Json<'_>) -> Option<MessageDescriptor> {
+    let (ANY, Json::Object(members)) = (any.full_name(), json) else { return None };
+    let (_, Json::String(url)) = members.iter().find(|it| it.0 == "@type")? else { return None };
+    packed_type(any, url).filter(is_well_known)
+}
+
 /// The content of an `Any`. `anys` counts those around it, here and below.
 fn unpacked(message: &DynamicMessage, anys: usize) -> Option<DynamicMessage> {
     let any: Any = message.transcode_to().ok().filter(|_| anys < MAX_OPEN_ANYS)?;

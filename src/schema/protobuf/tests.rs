@@ -52,6 +52,25 @@ fn mismatch_names_the_field() {
 }
 
 #[test]
+fn no_spelling_of_a_field_rounds_or_drops_a_value() {
+    let schema = protobuf(
+        r#"syntax = "proto2"; import "google/protobuf/any.proto";
+        import "google/protobuf/wrappers.proto";
+        message M { optional int32 a_b = 1; map<int32, string> m = 2; map<string, string> s = 3;
+            optional google.protobuf.Any any = 4; extensions 100 to 200; }
+        extend M { optional float more = 100; }"#,
+    );
+    let fits = |json: &str| schema.encode(&[0], json.as_bytes(), &mut Vec::new()).is_ok();
+    let packed =
+        |it| format!(r#"{{"any":{{"@type":"x/google.protobuf.FloatValue","value":{it}}}}}"#);
+    assert!(fits(&packed("0.1")) && fits(r#"{"[more]":0.1,"s":{"1":"a","01":"b"}}"#));
+    let lossy = [r#"{"a_b":1,"aB":2}"#, r#"{"m":{"1":"a","01":"b"}}"#, r#"{"[more]":16777217}"#];
+    for json in lossy.into_iter().chain([&*packed("16777217")]) {
+        assert!(!fits(json), "{json}");
+    }
+}
+
+#[test]
 fn canonical_text_and_descriptor_compile_to_the_same_schema() {
     for text in [SHOP, OLD] {
         let schema = protobuf(text);

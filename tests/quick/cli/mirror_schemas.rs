@@ -1,8 +1,12 @@
 //! `klog mirror` copies the schemas of records, or stops their topic.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use harness::mirror::QUICK;
 use harness::ports::free_address;
-use harness::registry::RegistryNode;
+use harness::registry::{RegistryNode, request};
+use klog::schema::framing::Guid;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 const PAY: &str = "{\"cents\":42}\n";
@@ -106,4 +110,59 @@ fn unknown_id_stops_its_topic_but_a_number_does_not() {
     assert_eq!(target.shell("klog consume hidden -e"), "");
     source.shell(&format!("{line} times --verify; {line} --accept-loss; {line}"));
     source.refused(&format!("{line} --verify"), 1, &["lacks schema 7"]);
+}
+
+fn send(node: &RegistryNode, line: &str, body: Value) -> Value {
+    let (status, answer) = request(&node.address, line, &body).expect("a response");
+    assert_eq!(status, 200, "{answer}");
+    answer
+}
+
+#[test]
+fn subjects_that_refer_to_each_other_are_copied() {
+    let [source, target] = sides(&[]);
+    send(&source, "PUT /config", json!({ "compatibility": "NONE" }));
+    for (subject, name, of, referred, version) in [
+        ("part", "P", "R", "pay-value", 1),
+        ("pay-value", "Q", "P", "part", 1),
+        ("part", "S", "Q", "pay-value", 2),
+    ] {
+        let schema =
+            json!({ "type": "record", "name": name, "fields": [{ "name": "f", "type": of }] });
+        let references = json!([{ "name": of, "subject": referred, "version": version }]);
+        let body = json!({ "schema": schema.to_string(), "references": references });
+        send(&source, &format!("POST /subjects/{subject}/versions"), body);
+    }
+    source.shell("klog mirror --from-config a --to-config b pay");
+    assert_eq!(send(&target, "GET /subjects/part/versions", Value::Null), json!([1, 2]));
+}
+
+#[test]
+fn guid_in_a_header_brings_a_subject_of_any_name() {
+    let [source, target] = sides(&[]);
+    let text = json!({ "schema": "\"string\"" });
+    send(&source, "POST /subjects/shop.Note/versions", text);
+    let stored =
+        "klog consume _schemas -e --where '.value.subject == \"shop.Note\"' --select .value.guid";
+    let guid: Guid = source.shell(stored).trim().parse().expect("a GUID");
+    let id = STANDARD.encode([&[1], &guid.0[..]].concat());
+    let headers = json!([{ "key": "__value_schema_id", "value_base64": id }]);
+    source.write("note", json!({ "value": "\u{2}a", "headers": headers }).to_string());
+    source.shell(
+        "klog produce notes --input json <note; klog mirror --from-config a --to-config b notes",
+    );
+    assert_eq!(target.shell("klog consume notes -e --decode"), "\"a\"\n");
+}
+
+#[test]
+fn same_text_without_its_rules_is_another_schema() {
+    let [source, target] = sides(&[]);
+    let stored = send(&source, "GET /subjects/pay-value/versions/1", Value::Null);
+    let rules = json!({ "domainRules": [{ "name": "r", "type": "ENCRYPT" }] });
+    send(
+        &target,
+        "POST /subjects/pay-value/versions",
+        json!({ "schema": stored["schema"], "ruleSet": rules }),
+    );
+    source.refused("klog mirror --from-config a --to-config b pay", 1, &["id 1 is another schema"]);
 }

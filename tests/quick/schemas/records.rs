@@ -222,4 +222,16 @@ fn rule_that_encrypts_stops_produce() {
     }
     node.shell("klog produce orders --schema orders-value --ignore-rules < orders.jsonl");
     assert_eq!(node.shell("klog consume orders -e --decode"), ORDERS);
+
+    // Only the version that the lines name has the rule.
+    let without = serde_json::json!({ "ruleSet": {} });
+    for (line, body) in [
+        ("DELETE /config", serde_json::Value::Null),
+        ("POST /subjects/orders-value/versions", without),
+    ] {
+        harness::registry::request(&node.address, line, &body).expect("a response");
+    }
+    node.shell("klog produce plain --schema orders-value < orders.jsonl");
+    let copy = "klog consume orders -e --decode --format json | klog produce copy --input json --schema orders-value";
+    node.refused(copy, 1, &["a rule that encrypts"]);
 }

@@ -154,3 +154,16 @@ fn mirror_takes_an_id_from_the_context_of_its_topic() {
     );
     assert_eq!(to.shell("klog consume orders -e --decode"), super::ORDERS);
 }
+
+/// Compaction would keep the inherited record, and drop klog's tombstone.
+#[test]
+fn tombstone_also_gets_the_key_of_an_inherited_record() {
+    let node = node();
+    let key = r#"{"subject":"a","magic":0,"keytype":"CONFIG"}"#;
+    node.write("records", format!("{key}|{{\"compatibilityLevel\":\"NONE\"}}\n"));
+    node.shell("klog schemas list; klog produce _schemas -K '|' <records");
+    request(&node.address, "DELETE /config/a", &Value::Null).expect("a response");
+    let deleted =
+        node.shell("klog consume _schemas -e --where '.value == null' --template '%k\\n'");
+    assert!(deleted.lines().any(|it| it == key), "{deleted}");
+}

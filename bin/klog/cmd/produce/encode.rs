@@ -111,6 +111,7 @@ pub struct Encoder {
     prefix: Vec<u8>,
     /// The subject, if a line may select among its versions.
     subject: Option<String>,
+    ignores_rules: bool,
     /// For the ids that lines have named; `None` if the subject lacks the id.
     versions: HashMap<SchemaId, Option<Encoder>>,
 }
@@ -163,7 +164,11 @@ pub async fn encoders(
         let encoder =
             Encoder::new(side, header, schema, message.as_deref(), found.as_ref().map(|it| it.id));
         let subject = found.filter(|_| is_open).map(|it| it.subject);
-        Ok(Some(Encoder { subject, ..encoder.context("cannot choose a message")? }))
+        Ok(Some(Encoder {
+            subject,
+            ignores_rules: args.ignore_rules,
+            ..encoder.context("cannot choose a message")?
+        }))
     };
     Ok([
         side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?,
@@ -232,7 +237,7 @@ impl Encoder {
         let (is_chosen, message) = (chosen.is_some(), schema.message_path(chosen)?);
         let name = schema.record_name(&message);
         let prefix = id.map_or(Vec::new(), |id| framing::prefix(id, &message));
-        let (subject, versions) = Default::default();
+        let (subject, ignores_rules, versions) = Default::default();
         Ok(Encoder {
             side,
             header,
@@ -243,6 +248,7 @@ impl Encoder {
             id,
             prefix,
             subject,
+            ignores_rules,
             versions,
         })
     }
@@ -255,13 +261,20 @@ impl Encoder {
     }
 
     /// # Errors
-    /// The registry cannot tell whether the subject has the id.
+    /// The registry cannot tell whether the subject has the id, or that version encrypts.
     pub async fn fetch(&mut self, id: SchemaId, registry: &RegistryClient) -> anyhow::Result<()> {
         let (subject, mut encoder) = (self.subject.as_deref().unwrap_or_default(), None);
         if let Some(found) = registry.version_with_id(id, subject).await.map_err(explain)? {
+            if !self.ignores_rules {
+                check_rules(&found)?;
+            }
             let schema = registry.parse(subject, &found.definition).await.map_err(explain)?;
             let chosen = self.name.as_deref().filter(|_| self.is_chosen);
             encoder = Encoder::new(self.side, self.header, schema, chosen, Some(found.id)).ok();
+        } else {
+            tracing::warn!(
+                "subject {subject:?} lacks schema {id} of the input; such lines get the latest version"
+            );
         }
         self.versions.insert(id, encoder);
         Ok(())
