@@ -3,6 +3,7 @@ image:
   repository: ""
   # The default is the chart's version.
   tag: ""
+  # For example [{name: regcred}].
   pullSecrets: []
 
 # Before you lower this number, run `klog cluster remove` for the last nodes.
@@ -34,6 +35,10 @@ external:
 
 # Broker keys, such as `log.retention.hours: 24`. They override those of the chart; super.users adds to them.
 config: {}
+# Variables of the container, in Kubernetes' form. A broker key can use one as ${env:NAME}.
+env: []
+# The names of secrets with further files, such as a keytab. Each appears in /etc/klog/secrets/NAME.
+secretFiles: []
 
 resources:
   requests: { cpu: 500m, memory: 2Gi }

@@ -1,6 +1,7 @@
 //! Checks entries whose keys klog does not use: some have no effect, klog refuses others, and some
 //! are unknown.
 
+use super::Source;
 use super::broker::BrokerConfig;
 use super::broker_values::SYNONYMS;
 use super::kafka_broker_keys::kafka_broker_key;
@@ -72,11 +73,14 @@ impl<'a> UnusedKeys<'a> {
     }
 
     /// Accepts an unknown key only in a file that plug-ins may read, and only if it is not a typo.
+    /// A typo in a variable is refused only if it can cost records or security.
     fn check_unknown(&self, entry: &Entry) -> Result<(), InvalidValue> {
         let key = entry.key.as_str();
         let names = || self.names.iter().copied();
         let typo = broker_key(key).or_else(|| typo_of(key, names()));
-        if entry.shared && typo.is_none() && !key.starts_with("klog.") {
+        // Kafka's image ignores such variables, so compose files have them.
+        let is_harmless = |name: &str| entry.source == Source::Environment && !protects(name);
+        if entry.shared && typo.is_none_or(is_harmless) && !key.starts_with("klog.") {
             return Ok(());
         }
         match typo.or_else(|| nearest(key, names())) {
@@ -84,4 +88,11 @@ impl<'a> UnusedKeys<'a> {
             None => Err("is not a key that klog knows".into()),
         }
     }
+}
+
+/// Whether the default of a key may delete or expose records that its intended value would protect.
+fn protects(key: &str) -> bool {
+    let parts = ["retention", "cleanup", "dir", "flush", "replica", "unclean", "listener"];
+    let security = ["ssl", "sasl", "security", "authoriz", "acl", "user", "principal"];
+    parts.iter().chain(&security).any(|part| key.contains(part))
 }

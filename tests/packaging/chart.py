@@ -69,6 +69,7 @@ class Chart(unittest.TestCase):
             [ANONYMOUS, "--set=replicas=1,controllers=1,antiAffinity.required=false,storage.className=fast,podAnnotations.a=1"],
             [SECURED, "--set=external.host=example.com,external.type=NodePort,replicas=7,controllers=5"],
             [SECURED, "--set=external.host=k{n}.example.com,external.annotations.a=k{n},image.pullSecrets[0].name=a"],
+            [SECURED, "--set=env[0].name=A,env[0].value=b,secretFiles={keytab,bucket}"],
         ]
         for options in variants:
             run("helm", "lint", "--strict", self.chart, IMAGE, *options)
@@ -82,6 +83,8 @@ class Chart(unittest.TestCase):
             ("set either", [ANONYMOUS, SECURED]),
             ("needs TLS", [ANONYMOUS, "--set=external.host=k{n}"]),
             ("own load balancer", [SECURED, "--set=external.host=k"]),
+            ("no value external.port", [SECURED, "--set=external.port=1"]),
+            ("in quotes", [ANONYMOUS, '--set-json=config={"log.retention.ms": 9223372036854775807}']),
             ("at most replicas", [ANONYMOUS, "--set=replicas=2"]),
         ]:
             self.assertRaisesRegex(AssertionError, message, run, "helm", "template", self.chart, IMAGE, *options)
@@ -123,6 +126,7 @@ class Chart(unittest.TestCase):
         self.follow("Restart and upgrade")
         self.until_ready(3, starts=9)
         self.follow("Replace a volume")
+        self.follow("Replace a volume", 1)
         self.until_ready(3, starts=10)
         self.assertEqual(len(self.kubelet.claims), 4)
         # The second round brings a removed node's number back.
@@ -131,6 +135,7 @@ class Chart(unittest.TestCase):
             self.until_ready(4, starts)
             self.assertIn("events-", self.kubelet.pods["klog-3"].container.sh("ls /var/lib/kafka/data/klog"))
             self.follow("Shrink")
+            self.follow("Shrink", 1)
             self.until_ready(3, starts)
         self.assert_one_eviction_at_a_time()
         self.until_ready(3, starts=13)

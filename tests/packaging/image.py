@@ -45,6 +45,15 @@ class Image(unittest.TestCase):
         node.until_logged(READY)
         self.assertEqual(node.sh("klog consume t -e"), "hello\n")
 
+    def test_unused_volume_gets_a_warning(self) -> None:
+        mounts = {DATA: directory("volume")}
+        node = self.start("one", mounts=mounts)
+        node.until_logged(READY)
+        self.assertEqual(node.stop(), 0)
+        node = self.start("two", mounts=mounts | {"/tmp/kafka-logs": directory("later")}, env=kafka(max_message_bytes=1))
+        node.until_logged("/tmp/kafka-logs is not used")
+        node.until_logged(READY)
+
     def test_start_sequence_of_testcontainers(self) -> None:
         """The steps of org.testcontainers.kafka.KafkaContainer."""
         script = "/tmp/testcontainers_start.sh"
@@ -107,7 +116,7 @@ class Image(unittest.TestCase):
 
     def test_mounted_settings_and_secrets_apply(self) -> None:
         files = directory("files")
-        (files / "server.properties").write_text("advertised.listeners = SSL://tls:9093\nlog.dirs=/tmp/own\n")
+        (files / "server.properties").write_text("advertised.listeners = \\\n  SSL://tls:9093\nlog.dirs=/tmp/own\n")
         (files / "password").write_text("secret\n")
         run(*"openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out crt -subj /CN=tls -addext subjectAltName=DNS:tls".split(), cwd=files)
         run(*"openssl pkcs12 -export -inkey key -in crt -out store -passout file:password".split(), cwd=files)

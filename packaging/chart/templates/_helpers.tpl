@@ -23,18 +23,29 @@
 {{- if or (ne (mod .Values.controllers 2) 1) (lt (int .Values.replicas) (int .Values.controllers)) }}
 {{- fail "controllers must be odd, and at most replicas" }}
 {{- end }}
-{{- $known := list "image" "replicas" "controllers" "storage" "security" "external" "config" "resources" "antiAffinity" "nodeSelector" "tolerations" "podAnnotations" "podSecurityContext" "global" "enabled" }}
+{{- $known := list "image" "replicas" "controllers" "storage" "security" "external" "config" "env" "secretFiles" "resources" "antiAffinity" "nodeSelector" "tolerations" "podAnnotations" "podSecurityContext" "global" "enabled" }}
 {{- range keys .Values }}
 {{- if not (has . $known) }}
 {{- fail (printf "the chart has no value %s; `helm show values` lists the values" .) }}
 {{- end }}
 {{- end }}
-{{- range keys (omit .Values.storage "size" "className") }}
-{{- fail (printf "the chart has no value storage.%s, only size and className" .) }}
+{{- $nested := dict "image" "repository tag pullSecrets" "storage" "size className" "security" "tlsSecret loginSecret anonymous" "external" "host type firstNodePort annotations" "antiAffinity" "required topologyKey" }}
+{{- range $section, $names := $nested }}
+{{- range keys (get $.Values $section) }}
+{{- if not (has . (splitList " " $names)) }}
+{{- fail (printf "the chart has no value %s.%s, only: %s" $section . $names) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if contains ":" .Values.external.host }}
+{{- fail "external.host takes no port" }}
 {{- end }}
 {{- range $key, $value := .Values.config }}
 {{- if kindIs "map" $value }}
 {{- fail (printf "config.%s is nested; with --set, escape the dots: 'config.log\\.retention\\.hours=24'" $key) }}
+{{- end }}
+{{- if and (kindIs "float64" $value) (ge $value 9e15) }}
+{{- fail (printf "put config.%s in quotes: Helm rounds such a large number" $key) }}
 {{- end }}
 {{- if has $key (list "log.dirs" "log.dir" "metadata.log.dir" "node.id" "broker.id" "process.roles") }}
 {{- fail (printf "config cannot set %s: each pod has its node's id and data on its volume" $key) }}

@@ -50,6 +50,9 @@ spec:
             - { name: KLOG_BOOTSTRAP_SERVERS, value: "$(POD_HOST):11092" }
             - { name: KLOG_PROFILE, value: node }
             - { name: XDG_CONFIG_HOME, value: /etc }
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - { name: clients, containerPort: 9092 }
             - { name: metrics, containerPort: 9644 }
@@ -71,6 +74,9 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/klog/config }
             - { name: config, mountPath: /etc/klog/profiles }
+            {{- range $at, $name := .Values.secretFiles }}
+            - { name: secret-{{ $at }}, mountPath: /etc/klog/secrets/{{ $name }} }
+            {{- end }}
             {{- if not .Values.security.anonymous }}
             - { name: tls, mountPath: /etc/klog/tls }
             - { name: logins, mountPath: /etc/klog/logins }
@@ -78,6 +84,9 @@ spec:
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: config, configMap: { name: {{ .Release.Name }} } }
+        {{- range $at, $name := .Values.secretFiles }}
+        - { name: secret-{{ $at }}, secret: { secretName: {{ $name }}, defaultMode: 0440 } }
+        {{- end }}
         {{- if not .Values.security.anonymous }}
         - { name: tls, secret: { secretName: {{ .Values.security.tlsSecret }}, defaultMode: 0440 } }
         - { name: logins, secret: { secretName: {{ .Values.security.loginSecret }}, defaultMode: 0440 } }

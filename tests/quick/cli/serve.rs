@@ -86,6 +86,28 @@ fn cluster_id_variable_applies_only_to_a_new_cluster() {
 }
 
 #[test]
+fn misspelt_variable_is_refused_only_if_it_can_cost_records() {
+    let check = |variable| {
+        let mut serve = harness::server::klog();
+        serve.args(["serve", "--from-env", "--check"]).env(variable, "1").output().expect("it runs")
+    };
+    let harmless = check("KAFKA_MAX_MESSAGE_BYTES");
+    assert!(harmless.status.success());
+    assert!(String::from_utf8_lossy(&harmless.stderr).contains("max.message.bytes"));
+    assert!(!check("KAFKA_RETENTION_MS").status.success());
+}
+
+#[test]
+fn data_dir_that_overrides_the_file_gets_a_warning() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("klog.yaml");
+    fs::write(&file, "log.dirs: disk1,disk2\n").expect("it can be written");
+    let path = file.to_str().expect("it is UTF-8");
+    let mut check = klog_assert(["serve", "--config", path, "--data-dir", "other", "--check"]);
+    assert!(stderr(&check.assert().success()).contains("overrides log.dirs=disk1,disk2"));
+}
+
+#[test]
 fn invalid_config_file_is_refused_with_all_its_problems() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("klog.yaml");

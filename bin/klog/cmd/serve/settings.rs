@@ -34,6 +34,7 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
     };
     entries.extend(environment::entries(args));
     problems.extend(environment::fill_in(&mut entries));
+    let overridden = overridden_directories(args, &entries);
     entries.extend(of_cluster.into_iter().map(|(key, value)| from_command_line(key, value)));
     entries.extend(from_options(args));
     let checked = BrokerConfig::load(&entries).and_then(|loaded| {
@@ -41,12 +42,29 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
         Ok(loaded)
     });
     match checked {
-        Ok(loaded) if problems.is_empty() => Ok(loaded),
+        Ok(mut loaded) if problems.is_empty() => {
+            loaded.warnings.extend(overridden);
+            Ok(loaded)
+        }
         loaded => {
             problems.extend(loaded.err().unwrap_or_default());
             Err(refuse(args.config.as_deref(), problems))
         }
     }
+}
+
+/// A warning if `--data-dir` hides other directories, as the systemd unit does: their records would
+/// seem lost.
+fn overridden_directories(args: &Args, entries: &[Entry]) -> Option<String> {
+    let used = args.data_dir.as_deref()?;
+    let Entry { key, value, .. } =
+        entries.iter().rfind(|it| ["log.dirs", "log.dir"].contains(&&*it.key))?;
+    (Path::new(value) != used).then(|| {
+        format!(
+            "--data-dir {} overrides {key}={value}; klog serves no records from there",
+            used.display()
+        )
+    })
 }
 
 /// The settings of the file, the variables and `--set`, without those that other options stand for.
