@@ -125,13 +125,7 @@ impl SubscriptionState {
     ) -> Result<bool, ConsumeError> {
         let mut moved = false;
         let count = self.partitions.len();
-        let order: Vec<TopicPartition> = {
-            let ready = self
-                .partitions
-                .iter()
-                .filter(|(_, p)| !p.paused && !p.completed_fetches.is_empty());
-            ready.map(|(key, _)| key.clone()).collect()
-        };
+        let order: Vec<TopicPartition> = self.readable(1).map(|(key, _)| key.clone()).collect();
         let first = if order.is_empty() { 0 } else { self.turn % order.len() };
         self.turn = if count == 0 { 0 } else { self.turn.wrapping_add(1) };
         for key in order[first..].iter().chain(&order[..first]) {
@@ -165,6 +159,18 @@ impl SubscriptionState {
         }
     }
 
+    /// The partitions that are not paused, and have at least `bytes` buffered. The search ends once
+    /// too few bytes are left: of thousands of partitions, few have records.
+    fn readable(&self, bytes: usize) -> impl Iterator<Item = (&TopicPartition, &PartitionState)> {
+        let mut left = self.buffered;
+        let searched = self.partitions.iter().take_while(move |(_, part)| {
+            let may_follow = left >= bytes;
+            left = left.saturating_sub(part.buffered);
+            may_follow
+        });
+        searched.filter(move |(_, part)| !part.paused && part.buffered >= bytes)
+    }
+
     /// The partitions to fetch from each of these brokers now.
     pub(super) fn fetchable(
         &mut self,
@@ -173,12 +179,14 @@ impl SubscriptionState {
         config: &ConsumerConfig,
         now: Instant,
     ) -> BTreeMap<i32, WantedPartitions> {
+        if brokers.is_empty() {
+            return BTreeMap::new();
+        }
         let per_part = config.partition_max_bytes as usize;
         // While a partition's buffer is full, do not fetch partitions that are at their end: the
         // broker would hold the request until new records arrive, and block the next fetch of the
         // full partition.
-        let is_full = |part: &PartitionState| !part.paused && part.buffered >= per_part;
-        let full = self.partitions.iter().filter(|(_, part)| is_full(part));
+        let full = self.readable(per_part);
         let held: BTreeSet<i32> =
             full.filter_map(|(key, part)| read_replica(key, part, cluster, now)).collect();
         let all_room = config.prefetch_bytes.saturating_sub(self.buffered);
