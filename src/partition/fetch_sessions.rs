@@ -326,6 +326,10 @@ impl Session {
     fn set_position(&mut self, key: &PartitionKey, position: FetchPosition) {
         if let Some(number) = self.numbers.get(key) {
             if let Some(member) = self.members.get_mut(number) {
+                // A follower drops a response that a new epoch has overtaken, with its offsets.
+                if member.position.leader_epoch != position.leader_epoch {
+                    member.reported = None;
+                }
                 member.position = position;
                 self.due.insert((member.turn, *number));
             }

@@ -62,6 +62,21 @@ fn session_adds_and_removes_partitions() {
 }
 
 #[test]
+fn offsets_are_reported_again_in_a_new_leader_epoch() {
+    let cache = Cache::new(1);
+    let id = cache.open(1);
+    let reported = ReportedOffsets { high_watermark: 5, log_start: 5 };
+    let served =
+        Served { number: 0, reported, has_records: false, is_settled: true, is_watched: true };
+    cache.sessions.answered(id, &[served]);
+    for (epoch, leader_epoch, known) in [(1, -1, Some(reported)), (2, 7, None)] {
+        let moved = vec![(key(0), FetchPosition { leader_epoch, ..POSITION })];
+        let plan = cache.sessions.plan(cache.request(id, epoch), moved, &[]).unwrap();
+        assert_eq!(plan.partitions[0].last_reported, known);
+    }
+}
+
+#[test]
 fn session_without_partitions_is_closed() {
     let cache = Cache::new(2);
     let id = cache.open(1);
