@@ -121,7 +121,7 @@ impl Consumer {
         self.shared.fetch_wakeup.notify_one();
     }
 
-    /// The position of each partition that has one, with the epoch and topic of the last record read.
+    /// The position of each partition that has one, with the epoch and topic of its last record.
     pub(super) fn positions(&self) -> Vec<(TopicPartition, i64, Option<i32>, TopicId)> {
         let state = self.shared.state.lock();
         let placed = state.partitions.iter().filter_map(|(key, part)| {
