@@ -1,8 +1,7 @@
 //! Fetch sessions (KIP-227): after a full request, later ones name only the partitions that
 //! changed. Pure.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
 use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
@@ -13,33 +12,7 @@ pub(super) struct PartitionRequest {
     pub(super) topic_id: TopicId,
     pub(super) fetch_offset: i64,
     pub(super) leader_epoch: i32,
-    pub(super) last_epoch: i32,
     pub(super) max_bytes: i32,
-}
-
-/// The partitions to fetch from one broker, in their order.
-#[derive(Debug, Default)]
-pub(super) struct WantedPartitions(Vec<(TopicPartition, PartitionRequest)>);
-
-impl WantedPartitions {
-    /// Adds a partition behind the others.
-    pub(super) fn push(&mut self, key: TopicPartition, want: PartitionRequest) {
-        assert!(self.0.last().is_none_or(|(last, _)| *last < key));
-        self.0.push((key, want));
-    }
-
-    pub(super) fn get(&self, key: &TopicPartition) -> Option<&PartitionRequest> {
-        let at = self.0.binary_search_by(|(other, _)| other.cmp(key)).ok()?;
-        Some(&self.0[at].1)
-    }
-
-    pub(super) fn iter(&self) -> impl Iterator<Item = &(TopicPartition, PartitionRequest)> {
-        self.0.iter()
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
 }
 
 /// The session with one broker.
@@ -49,53 +22,92 @@ pub(super) struct FetchSession {
     id: i32,
     /// 0 if the next request must be full.
     epoch: i32,
-    /// The partitions as the broker's session has them.
-    known: Arc<WantedPartitions>,
-    /// Partitions that the next request names although they have not changed.
-    resent: BTreeSet<TopicPartition>,
+    wanted: BTreeMap<TopicPartition, PartitionRequest>,
+    /// The topics in `wanted`, with the number of their partitions.
+    topics: BTreeMap<TopicId, (TopicName, usize)>,
+    /// The partitions that the next request names or forgets, with the topic id under which the
+    /// broker knows them.
+    changed: BTreeMap<TopicPartition, Option<TopicId>>,
 }
 
 impl FetchSession {
-    /// Fills in `request` so that the broker fetches exactly the partitions in `wanted`.
-    pub(super) fn fill_request(
-        &mut self,
-        wanted: Arc<WantedPartitions>,
-        request: &mut FetchRequest,
-    ) {
-        (request.session_id, request.session_epoch) = (self.id, self.epoch);
-        let (mut changed, mut forgotten) = (Vec::new(), Vec::new());
-        let mut known = self.known.iter().filter(|_| self.epoch != 0).peekable();
-        for (key, want) in wanted.iter() {
-            while let Some(gone) = known.next_if(|(other, _)| other < key) {
-                forgotten.push(gone);
-            }
-            let before = known.next_if(|(other, _)| other == key);
-            // After a topic is recreated, the old topic id must be forgotten explicitly.
-            forgotten.extend(before.filter(|(_, before)| before.topic_id != want.topic_id));
-            if before.is_none_or(|(_, before)| before != want) || self.resent.contains(key) {
-                changed.push(((&key.topic, want.topic_id), fetch_partition(key, want)));
+    /// Adds or changes a partition; `None` removes it.
+    pub(super) fn set(&mut self, key: &TopicPartition, want: Option<PartitionRequest>) {
+        let before = self.wanted.get(key).copied();
+        if before == want {
+            return;
+        }
+        self.changed.entry(key.clone()).or_insert(before.map(|it| it.topic_id));
+        if let Some(want) = want {
+            self.wanted.insert(key.clone(), want);
+            self.topics.entry(want.topic_id).or_insert_with(|| (key.topic.clone(), 0)).1 += 1;
+        } else {
+            self.wanted.remove(key);
+        }
+        if let Some(before) = before
+            && let Some((_, count)) = self.topics.get_mut(&before.topic_id)
+        {
+            *count -= 1;
+            if *count == 0 {
+                self.topics.remove(&before.topic_id);
             }
         }
-        forgotten.extend(known);
+    }
+
+    pub(super) fn get(&self, key: &TopicPartition) -> Option<PartitionRequest> {
+        self.wanted.get(key).copied()
+    }
+
+    pub(super) fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.wanted.keys()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.wanted.is_empty()
+    }
+
+    /// The name of a topic in the session. Topics without a known id share [`TopicId::ZERO`].
+    pub(super) fn topic_name(&self, id: TopicId) -> Option<&TopicName> {
+        self.topics.get(&id).map(|(name, _)| name)
+    }
+
+    /// A request that makes the broker fetch exactly the partitions of this session.
+    pub(super) fn next_request(&mut self) -> FetchRequest {
+        let changed = std::mem::take(&mut self.changed);
+        let (mut named, mut forgotten) = (Vec::new(), Vec::new());
+        if self.epoch == 0 {
+            named.extend(&self.wanted);
+        } else {
+            for (key, known_id) in &changed {
+                let want = self.wanted.get(key);
+                named.extend(want.map(|want| (key, want)));
+                // After a topic is recreated, the old topic id must be forgotten explicitly.
+                let gone = known_id.filter(|id| want.is_none_or(|want| want.topic_id != *id));
+                forgotten.extend(gone.map(|id| ((&key.topic, id), key.partition.get())));
+            }
+        }
+        let named = named
+            .into_iter()
+            .map(|(key, want)| ((&key.topic, want.topic_id), fetch_partition(key, want)));
         let topic = |((name, topic_id), partitions): ((&TopicName, TopicId), _)| FetchTopic {
             topic: name.as_str().into(),
             topic_id,
             partitions,
             ..FetchTopic::default()
         };
-        request.topics = group_by_topic(changed).into_iter().map(topic).collect();
-        let forgotten = forgotten
-            .into_iter()
-            .map(|(key, known)| ((&key.topic, known.topic_id), key.partition.get()));
-        let topic = |((name, topic_id), partitions): ((&TopicName, TopicId), _)| ForgottenTopic {
+        let gone = |((name, topic_id), partitions): ((&TopicName, TopicId), _)| ForgottenTopic {
             topic: name.as_str().into(),
             topic_id,
             partitions,
             ..ForgottenTopic::default()
         };
-        request.forgotten_topics_data = group_by_topic(forgotten).into_iter().map(topic).collect();
-        self.known = wanted;
-        self.resent.clear();
+        FetchRequest {
+            session_id: self.id,
+            session_epoch: self.epoch,
+            topics: group_by_topic(named).into_iter().map(topic).collect(),
+            forgotten_topics_data: group_by_topic(forgotten).into_iter().map(gone).collect(),
+            ..FetchRequest::default()
+        }
     }
 
     /// Updates the session after a response.
@@ -122,12 +134,12 @@ impl FetchSession {
 
     /// Ends the session after a connection or broker failure.
     pub(super) fn reset(&mut self) {
-        *self = FetchSession::default();
+        (self.id, self.epoch) = (0, 0);
     }
 
     /// Makes the next request name this partition again, because its data was not used.
     pub(super) fn resend(&mut self, key: &TopicPartition) {
-        self.resent.insert(key.clone());
+        self.changed.entry(key.clone()).or_insert(self.wanted.get(key).map(|it| it.topic_id));
     }
 }
 
@@ -136,7 +148,7 @@ fn fetch_partition(key: &TopicPartition, want: &PartitionRequest) -> FetchPartit
         partition: key.partition.get(),
         current_leader_epoch: want.leader_epoch,
         fetch_offset: want.fetch_offset,
-        last_fetched_epoch: want.last_epoch,
+        last_fetched_epoch: -1,
         log_start_offset: -1,
         partition_max_bytes: want.max_bytes,
         ..FetchPartition::default()
@@ -147,29 +159,39 @@ fn fetch_partition(key: &TopicPartition, want: &PartitionRequest) -> FetchPartit
 mod tests {
     use super::*;
 
-    fn wanted(offsets: &[(i32, i64)]) -> Arc<WantedPartitions> {
-        let want = |fetch_offset| PartitionRequest {
-            topic_id: TopicId([1; 16]),
-            fetch_offset,
-            leader_epoch: 0,
-            last_epoch: -1,
-            max_bytes: 1,
-        };
-        let wanted =
-            offsets.iter().map(|(p, o)| (TopicPartition::from_wire("t", *p).unwrap(), want(*o)));
-        Arc::new(WantedPartitions(wanted.collect()))
+    fn want(topic_id: u8, fetch_offset: i64) -> PartitionRequest {
+        let topic_id = TopicId([topic_id; 16]);
+        PartitionRequest { topic_id, fetch_offset, leader_epoch: 0, max_bytes: 1 }
     }
 
     fn next_request(
         session: &mut FetchSession,
         offsets: &[(i32, i64)],
     ) -> (i32, Vec<(i32, i64)>, Vec<i32>) {
-        let mut request = FetchRequest::default();
-        session.fill_request(wanted(offsets), &mut request);
+        for partition in 0..2 {
+            let offset = offsets.iter().find(|(other, _)| *other == partition);
+            let key = TopicPartition::from_wire("t", partition).unwrap();
+            session.set(&key, offset.map(|(_, offset)| want(1, *offset)));
+        }
+        let request = session.next_request();
         let named = request.topics.iter().flat_map(|t| &t.partitions);
         let named = named.map(|p| (p.partition, p.fetch_offset)).collect();
         let gone = request.forgotten_topics_data.iter().flat_map(|t| t.partitions.clone());
         (request.session_epoch, named, gone.collect())
+    }
+
+    #[test]
+    fn recreated_topic_is_forgotten_under_its_old_id() {
+        let mut session = FetchSession::default();
+        next_request(&mut session, &[(0, 5)]);
+        session.on_response(0, 99).unwrap();
+        let key = TopicPartition::from_wire("t", 0).unwrap();
+        session.set(&key, None);
+        session.set(&key, Some(want(2, 0)));
+        let (request, old, new) = (session.next_request(), TopicId([1; 16]), TopicId([2; 16]));
+        assert_eq!(request.forgotten_topics_data[0].topic_id, old);
+        assert_eq!(request.topics[0].topic_id, new);
+        assert_eq!((session.topic_name(old), session.topic_name(new)), (None, Some(&key.topic)));
     }
 
     #[test]

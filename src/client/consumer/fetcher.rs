@@ -1,12 +1,11 @@
 //! The background task that fetches ahead of `poll`: looks up offsets and sends Fetch requests to
 //! the leaders.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -17,10 +16,11 @@ use super::super::handle::Purpose;
 use super::super::list_offsets::{self, EARLIEST, LATEST, isolation_level};
 use super::super::record::StartAt;
 use super::ConsumerShared;
-use super::fetch_session::{FetchSession, PartitionRequest, WantedPartitions};
+use super::fetch_plan::Lookup;
+use super::fetch_session::{FetchSession, PartitionRequest};
 use super::partition_state::{FetchState, Watermarks};
-use super::subscription_state::FetchedPartition;
-use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
+use super::subscription_state::{FetchedPartition, SubscriptionState};
+use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_net::RequestConnection;
 use klog_wire::Records;
 use klog_wire::fetch::{FetchRequest, FetchResponse, PartitionData};
@@ -33,20 +33,12 @@ const FETCH_BY_ID: i16 = 13;
 /// Pause before a partition is fetched again after a retriable error.
 const RETRY: Duration = Duration::from_millis(100);
 
-/// The fetch session with a broker. `busy` while a fetch is under way.
-#[derive(Default)]
-struct BrokerSession {
-    session: Arc<Mutex<FetchSession>>,
-    busy: Arc<Mutex<bool>>,
-}
-
 /// Runs until the consumer is dropped.
 pub(super) async fn run(shared: Arc<ConsumerShared>, stop: CancellationToken) {
     let mut updates = shared.client.watch_metadata();
-    let mut sessions: HashMap<i32, BrokerSession> = HashMap::new();
     let mut stopped = pin!(stop.cancelled());
     loop {
-        let wake_at = step(&shared, &mut sessions, &stop);
+        let wake_at = step(&shared, &stop);
         tokio::select! {
             () = &mut stopped => break,
             () = shared.fetch_wakeup.notified() => {}
@@ -58,57 +50,32 @@ pub(super) async fn run(shared: Arc<ConsumerShared>, stop: CancellationToken) {
 }
 
 /// Starts all lookups and fetches that are due; returns the time of the next step.
-fn step(
-    shared: &Arc<ConsumerShared>,
-    sessions: &mut HashMap<i32, BrokerSession>,
-    stop: &CancellationToken,
-) -> Instant {
+fn step(shared: &Arc<ConsumerShared>, stop: &CancellationToken) -> Instant {
     let now = Instant::now();
     let cluster = shared.client.cluster();
-    let mut state = shared.state.lock();
+    let (mut state, mut plan) = (shared.state.lock(), shared.plan.lock());
     if state.on_cluster(&cluster, &shared.config, now) {
         shared.client.refresh_metadata();
     }
     if !state.errors.is_empty() {
         shared.records_ready.notify_one();
     }
-    let mut lookups: BTreeMap<i32, Vec<(TopicPartition, u64, FetchState, i32)>> = BTreeMap::new();
-    let mut wake_at = now + Duration::from_secs(1);
-    for (key, part) in &mut state.partitions {
-        if let Some(at) = part.retry_at.filter(|at| *at > now) {
-            wake_at = wake_at.min(at);
-            continue;
-        }
-        let Some(leader) = part.leader else { continue };
-        if matches!(part.fetch_state, FetchState::AwaitReset(_) | FetchState::AwaitValidation)
-            && !part.lookup_pending
-        {
-            part.lookup_pending = true;
-            let lookup = (key.clone(), part.generation, part.fetch_state, part.last_epoch);
-            lookups.entry(leader).or_default().push(lookup);
-        }
+    let lookups = plan.update(&mut state, &cluster, now);
+    let fetches = plan.begin_fetches(&state, &shared.config, now);
+    let wake_at = plan.next_timer().into_iter().fold(now + Duration::from_secs(1), Instant::min);
+    drop((plan, state));
+    for (broker, request) in fetches {
+        let (shared, stop) = (shared.clone(), stop.clone());
+        tokio::spawn(async move {
+            tokio::select! {
+                biased; // do not open a connection after the consumer has closed its own
+                () = stop.cancelled() => {}
+                () = fetch(&shared, broker, request) => {}
+            }
+            shared.plan.lock().end_fetch(broker);
+            shared.fetch_wakeup.notify_one();
+        });
     }
-    let is_free = |broker: &i32| !*sessions.entry(*broker).or_default().busy.lock();
-    let free: Vec<i32> = cluster.brokers.keys().copied().filter(is_free).collect();
-    for (broker, wanted) in state.fetchable(&free, &cluster, &shared.config, now) {
-        let broker_session = sessions.entry(broker).or_default();
-        if !wanted.is_empty() {
-            *broker_session.busy.lock() = true;
-            let (wanted, session) = (Arc::new(wanted), broker_session.session.clone());
-            let fetch = fetch(shared.clone(), broker, wanted, session);
-            let (shared, busy, stop) = (shared.clone(), broker_session.busy.clone(), stop.clone());
-            tokio::spawn(async move {
-                tokio::select! {
-                    biased; // do not open a connection after the consumer has closed its own
-                    () = stop.cancelled() => {}
-                    () = fetch => {}
-                }
-                *busy.lock() = false;
-                shared.fetch_wakeup.notify_one();
-            });
-        }
-    }
-    drop(state);
     for (leader, lookups) in lookups {
         let shared = shared.clone();
         tokio::spawn(async move {
@@ -120,90 +87,83 @@ fn step(
     wake_at
 }
 
-/// Sends one Fetch request to one broker.
-async fn fetch(
-    shared: Arc<ConsumerShared>,
-    broker: i32,
-    wanted: Arc<WantedPartitions>,
-    session: Arc<Mutex<FetchSession>>,
-) {
-    let by_name = wanted.iter().any(|(_, want)| want.topic_id.is_zero());
+/// Sends one Fetch request to one broker. `request` has the session and the partitions.
+async fn fetch(shared: &ConsumerShared, broker: i32, request: FetchRequest) {
+    let by_name = shared.plan.lock().session(broker).topic_name(TopicId::ZERO).is_some();
     let config = &shared.config;
     let max_wait = config.fetch_max_wait;
-    let mut request = FetchRequest {
+    let request = FetchRequest {
         replica_id: -1,
         max_wait_ms: i32::try_from(max_wait.as_millis()).unwrap_or(i32::MAX),
         min_bytes: config.fetch_min_bytes,
         max_bytes: config.fetch_max_bytes,
         isolation_level: isolation_level(config.isolation),
         rack_id: shared.client.config().client_rack.as_str().into(),
-        ..FetchRequest::default()
+        ..request
     };
     let answered = async {
         let connection = shared.client.broker(broker, shared.purpose).await?;
         let cap = if by_name { FETCH_BY_ID - 1 } else { i16::MAX };
         let version = connection.version_up_to::<FetchRequest>(cap)?;
-        session.lock().fill_request(wanted.clone(), &mut request);
         let timeout = shared.client.config().request_timeout + max_wait;
         Ok::<_, ClientError>((connection.call_at(&request, version, timeout).await?, version))
     };
-    match answered.await {
-        Ok((response, version)) => on_answer(&shared, &wanted, &session, response, version),
+    let answered = answered.await;
+    let (mut state, mut plan) = (shared.state.lock(), shared.plan.lock());
+    let session = plan.session(broker);
+    match answered {
+        Ok((response, version)) => on_answer(shared, &mut state, session, response, version),
         Err(cause) => {
             tracing::debug!(broker, %cause, "fetch failed");
-            session.lock().reset();
+            session.reset();
             shared.client.refresh_metadata();
-            let mut state = shared.state.lock();
-            for (key, _) in wanted.iter() {
+            let until = Instant::now() + RETRY;
+            for key in session.partitions() {
                 state.clear_preferred_replica(key);
-                state.delay(key, Instant::now() + RETRY);
+                state.delay(key, until);
             }
         }
     }
+    drop((plan, state));
+    shared.records_ready.notify_one();
 }
 
 fn on_answer(
     shared: &ConsumerShared,
-    wanted: &WantedPartitions,
-    session: &Mutex<FetchSession>,
+    state: &mut SubscriptionState,
+    session: &mut FetchSession,
     response: FetchResponse,
     version: i16,
 ) {
-    if let Err(code) = session.lock().on_response(response.error_code, response.session_id) {
+    if let Err(code) = session.on_response(response.error_code, response.session_id) {
         tracing::debug!(%code, "new fetch session");
         return;
     }
-    let by_id = version >= FETCH_BY_ID;
     for topic in response.responses {
-        let name = match by_id {
-            true => {
-                let mut wanted = wanted.iter();
-                let found = wanted.find(|(_, want)| want.topic_id == topic.topic_id);
-                found.map(|(key, _)| key.topic.clone())
-            }
+        let name = match version >= FETCH_BY_ID {
+            true => session.topic_name(topic.topic_id).cloned(),
             false => TopicName::new(&topic.topic).ok(),
         };
         let Some(name) = name else { continue };
         for data in topic.partitions {
             let key = TopicPartition::new(&name, data.partition_index);
-            if let Some((want, key)) = key.and_then(|key| Some((wanted.get(&key)?, key))) {
-                on_partition(shared, session, &key, want, data);
+            if let Some((want, key)) = key.and_then(|key| Some((session.get(&key)?, key))) {
+                on_partition(shared, state, session, &key, &want, data);
             }
         }
     }
-    shared.records_ready.notify_one();
 }
 
 fn on_partition(
     shared: &ConsumerShared,
-    session: &Mutex<FetchSession>,
+    state: &mut SubscriptionState,
+    session: &mut FetchSession,
     key: &TopicPartition,
     want: &PartitionRequest,
     data: PartitionData,
 ) {
     use ErrorCode as E;
     let code = E::from_wire(data.error_code);
-    let mut state = shared.state.lock();
     match code {
         // The response has no records; they are to be fetched from that replica.
         E::None if data.preferred_read_replica >= 0 => {
@@ -240,7 +200,7 @@ fn on_partition(
         E::OffsetOutOfRange => state.on_out_of_range(key, want, &shared.config),
         code if code.is_retriable() && code != E::CorruptMessage => {
             state.clear_preferred_replica(key);
-            session.lock().resend(key);
+            session.resend(key);
             state.refused(key, Some(code), Instant::now() + RETRY);
             shared.client.refresh_metadata();
         }
@@ -248,17 +208,13 @@ fn on_partition(
             let (topic, partition) = key.clone().into_parts();
             state.errors.push_back(ConsumeError::Refused { topic, partition, code });
             state.delay(key, Instant::now() + Duration::from_secs(1));
-            session.lock().resend(key);
+            session.resend(key);
         }
     }
 }
 
 /// Finds offsets and validates positions at one leader.
-async fn look_up(
-    shared: &ConsumerShared,
-    leader: i32,
-    lookups: Vec<(TopicPartition, u64, FetchState, i32)>,
-) {
+async fn look_up(shared: &ConsumerShared, leader: i32, lookups: Vec<Lookup>) {
     let (find, validate): (Vec<_>, Vec<_>) = lookups
         .iter()
         .partition(|(_, _, fetch_state, _)| matches!(fetch_state, FetchState::AwaitReset(_)));
@@ -269,11 +225,7 @@ async fn look_up(
 }
 
 /// Schedules another attempt for all lookups of a failed request.
-fn retry_failed(
-    shared: &ConsumerShared,
-    lookups: &[&(TopicPartition, u64, FetchState, i32)],
-    done: Result<(), ClientError>,
-) {
+fn retry_failed(shared: &ConsumerShared, lookups: &[&Lookup], done: Result<(), ClientError>) {
     let Err(cause) = done else { return };
     tracing::debug!(%cause, "lookup failed");
     shared.client.refresh_metadata();
@@ -289,7 +241,7 @@ fn retry_failed(
 async fn find_offsets(
     shared: &ConsumerShared,
     leader: i32,
-    lookups: &[&(TopicPartition, u64, FetchState, i32)],
+    lookups: &[&Lookup],
 ) -> Result<(), ClientError> {
     if lookups.is_empty() {
         return Ok(());
@@ -362,10 +314,7 @@ async fn find_offsets(
 }
 
 /// The partitions whose position is outside their log, with that position.
-fn lost(
-    shared: &ConsumerShared,
-    lookups: &[&(TopicPartition, u64, FetchState, i32)],
-) -> BTreeMap<TopicPartition, i64> {
+fn lost(shared: &ConsumerShared, lookups: &[&Lookup]) -> BTreeMap<TopicPartition, i64> {
     let state = shared.state.lock();
     let lost = lookups
         .iter()
@@ -399,7 +348,7 @@ async fn bounds(
 async fn check_epochs(
     shared: &ConsumerShared,
     leader: i32,
-    lookups: &[&(TopicPartition, u64, FetchState, i32)],
+    lookups: &[&Lookup],
 ) -> Result<(), ClientError> {
     if lookups.is_empty() {
         return Ok(());

@@ -7,6 +7,8 @@
 //!
 //! [`poll`]: Consumer::poll
 
+mod assignment;
+mod fetch_plan;
 mod fetch_session;
 mod fetcher;
 mod partition_state;
@@ -25,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 pub use partition_state::Watermarks;
 pub(super) use subscription_state::InitialPosition;
 
+use self::fetch_plan::FetchPlan;
 use self::poll_timer::PollTimer;
 use self::subscription_state::SubscriptionState;
 use super::config::ConsumerConfig;
@@ -49,6 +52,8 @@ struct ConsumerShared {
     /// Separates this consumer's connections from others.
     purpose: Purpose,
     state: Mutex<SubscriptionState>,
+    /// Locked after `state`.
+    plan: Mutex<FetchPlan>,
     /// Wakes `poll`.
     records_ready: Notify,
     /// Wakes the fetching task.
@@ -69,6 +74,7 @@ impl Consumer {
             config,
             purpose: client.new_fetch_purpose(),
             state: Mutex::default(),
+            plan: Mutex::default(),
             records_ready: Notify::new(),
             fetch_wakeup: Notify::new(),
         });
@@ -162,9 +168,7 @@ impl Consumer {
         let mut state = self.shared.state.lock();
         for (topic, partition) in partitions {
             let Some(key) = TopicPartition::new(topic, *partition) else { continue };
-            if let Some(part) = state.partitions.get_mut(&key) {
-                part.paused = paused;
-            }
+            state.set_paused(key, paused);
         }
         drop(state);
         self.shared.fetch_wakeup.notify_one();

@@ -104,6 +104,18 @@ impl PartitionState {
         }
     }
 
+    /// Whether the partition waits before its next attempt.
+    pub(super) fn is_delayed(&self, now: Instant) -> bool {
+        self.retry_at.is_some_and(|at| at > now)
+    }
+
+    /// Whether a ListOffsets or OffsetForLeaderEpoch request is due.
+    pub(super) fn needs_lookup(&self, now: Instant) -> bool {
+        matches!(self.fetch_state, FetchState::AwaitReset(_) | FetchState::AwaitValidation)
+            && !self.lookup_pending
+            && !self.is_delayed(now)
+    }
+
     /// Whether the last fetch reached the end of the partition.
     pub(super) fn at_end(&self, config: &ConsumerConfig) -> bool {
         let end = match config.isolation {

@@ -1,7 +1,7 @@
-//! A consumer's partitions and their positions. Pure: returns the requests that are due, and
-//! receives their results.
+//! A consumer's partitions and their positions. Pure: receives the results of requests.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
+use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -12,7 +12,8 @@ use super::super::config::{ConsumerConfig, OffsetReset};
 use super::super::decode::CompletedFetch;
 use super::super::error::{ClientError, ConsumeError};
 use super::super::record::{ConsumedRecord, StartAt};
-use super::fetch_session::{PartitionRequest, WantedPartitions};
+use super::assignment::Assignment;
+use super::fetch_session::PartitionRequest;
 use super::partition_state::{FetchState, PartitionState, Watermarks};
 use klog_base::{ErrorCode, TopicName, TopicPartition};
 use klog_record::split_fetched;
@@ -22,7 +23,7 @@ const UNKNOWN_FOR: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
 pub(super) struct SubscriptionState {
-    pub(super) partitions: BTreeMap<TopicPartition, PartitionState>,
+    pub(super) partitions: Assignment,
     pub(super) errors: VecDeque<ConsumeError>,
     /// Bytes fetched and not yet read.
     pub(super) buffered: usize,
@@ -30,11 +31,15 @@ pub(super) struct SubscriptionState {
     /// `poll` returns an error.
     pub(super) drops_deleted_topics: bool,
     generation: u64,
-    /// The metadata that all partitions have seen; `None` if one needs to see them again.
-    seen: Option<u64>,
-    /// The index of the partition that the next `poll` reads first. Rotates, so that no partition
-    /// starves.
-    turn: usize,
+    /// The generation of the metadata that the partitions have seen.
+    seen: u64,
+    /// The partitions that need to see the metadata again: new ones, and those that lack a leader
+    /// or a position.
+    unresolved: BTreeSet<TopicPartition>,
+    /// Includes each partition that has fetched records and is not paused.
+    readable: BTreeSet<TopicPartition>,
+    /// The partition that the last `poll` read first. Rotates, so that no partition starves.
+    read_first: Option<TopicPartition>,
 }
 
 /// The start of a new partition.
@@ -58,7 +63,7 @@ impl SubscriptionState {
     /// Replaces the assignment. A negative partition number is reported by the next `poll`.
     pub(super) fn assign(&mut self, partitions: &[(TopicName, i32, StartAt)]) {
         self.partitions.clear();
-        (self.buffered, self.seen) = (0, None);
+        self.buffered = 0;
         for (topic, partition, at) in partitions {
             let start = InitialPosition { at: Some(*at), epoch: None, is_committed: false };
             match TopicPartition::new(topic, *partition) {
@@ -82,6 +87,7 @@ impl SubscriptionState {
         part.is_position_confirmed = !start.is_committed;
         part.read_epoch = start.epoch;
         part.last_epoch = start.epoch.unwrap_or(-1);
+        self.unresolved.insert(key.clone());
         self.partitions.insert(key, part);
     }
 
@@ -91,7 +97,6 @@ impl SubscriptionState {
     }
 
     fn next_generation(&mut self) -> u64 {
-        self.seen = None;
         self.generation += 1;
         self.generation
     }
@@ -110,6 +115,7 @@ impl SubscriptionState {
         self.buffered -= part.buffered;
         let (paused, watermarks) = (part.paused, part.watermarks);
         *part = PartitionState { paused, watermarks, ..PartitionState::new(to, generation) };
+        self.unresolved.insert(key.clone());
         true
     }
 
@@ -124,17 +130,17 @@ impl SubscriptionState {
         out: &mut Vec<ConsumedRecord>,
     ) -> Result<bool, ConsumeError> {
         let mut moved = false;
-        let count = self.partitions.len();
-        let order: Vec<TopicPartition> = self.readable(1).map(|(key, _)| key.clone()).collect();
-        let first = if order.is_empty() { 0 } else { self.turn % order.len() };
-        self.turn = if count == 0 { 0 } else { self.turn.wrapping_add(1) };
-        for key in order[first..].iter().chain(&order[..first]) {
-            if out.len() >= most {
-                break;
-            }
-            let Some(part) = self.partitions.get_mut(key) else { continue };
+        let mut next = self.readable_after(self.read_first.as_ref());
+        self.read_first.clone_from(&next);
+        for _ in 0..self.readable.len() {
+            let Some(key) = next.filter(|_| out.len() < most) else { break };
+            next = self.readable_after(Some(&key));
+            let Some(part) = self.partitions.get_mut(&key).filter(|part| !part.paused) else {
+                self.readable.remove(&key);
+                continue;
+            };
             let before = part.position;
-            let read = part.read(key, most, config, out);
+            let read = part.read(&key, most, config, out);
             moved |= part.position != before;
             match read {
                 Ok(freed) => self.buffered -= freed,
@@ -148,6 +154,9 @@ impl SubscriptionState {
                     self.errors.push_back(cause);
                 }
             }
+            if part.buffered == 0 {
+                self.readable.remove(&key);
+            }
         }
         match self.errors.pop_front() {
             Some(cause) if out.is_empty() => Err(cause),
@@ -159,65 +168,17 @@ impl SubscriptionState {
         }
     }
 
-    /// The partitions that are not paused, and have at least `bytes` buffered. The search ends once
-    /// too few bytes are left: of thousands of partitions, few have records.
-    fn readable(&self, bytes: usize) -> impl Iterator<Item = (&TopicPartition, &PartitionState)> {
-        let mut left = self.buffered;
-        let searched = self.partitions.iter().take_while(move |(_, part)| {
-            let may_follow = left >= bytes;
-            left = left.saturating_sub(part.buffered);
-            may_follow
-        });
-        searched.filter(move |(_, part)| !part.paused && part.buffered >= bytes)
+    /// The readable partition after `key`, or else the first.
+    fn readable_after(&self, key: Option<&TopicPartition>) -> Option<TopicPartition> {
+        let later = key.and_then(|key| self.readable.range((Excluded(key), Unbounded)).next());
+        later.or(self.readable.first()).cloned()
     }
 
-    /// The partitions to fetch from each of these brokers now.
-    pub(super) fn fetchable(
-        &mut self,
-        brokers: &[i32],
-        cluster: &Cluster,
-        config: &ConsumerConfig,
-        now: Instant,
-    ) -> BTreeMap<i32, WantedPartitions> {
-        if brokers.is_empty() {
-            return BTreeMap::new();
-        }
-        let per_part = config.partition_max_bytes as usize;
-        // While a partition's buffer is full, do not fetch partitions that are at their end: the
-        // broker would hold the request until new records arrive, and block the next fetch of the
-        // full partition.
-        let full = self.readable(per_part);
-        let held: BTreeSet<i32> =
-            full.filter_map(|(key, part)| read_replica(key, part, cluster, now)).collect();
-        let all_room = config.prefetch_bytes.saturating_sub(self.buffered);
-        let mut by_broker: BTreeMap<i32, (usize, WantedPartitions)> =
-            brokers.iter().map(|broker| (*broker, (all_room, Default::default()))).collect();
-        for (key, part) in &self.partitions {
-            let ready = part.fetch_state == FetchState::Fetching
-                && !part.paused
-                && part.buffered < per_part
-                && part.retry_at.is_none_or(|at| at <= now);
-            if !ready {
-                continue;
-            }
-            let Some(broker) = read_replica(key, part, cluster, now) else { continue };
-            let Some((room, wanted)) = by_broker.get_mut(&broker) else { continue };
-            // Partitions without buffered data are always fetched, or reading could stall.
-            if (held.contains(&broker) && part.at_end(config)) || (*room == 0 && part.buffered > 0)
-            {
-                continue;
-            }
-            *room = room.saturating_sub(per_part);
-            let want = PartitionRequest {
-                topic_id: part.topic_id,
-                fetch_offset: part.fetch_from,
-                leader_epoch: part.leader_epoch,
-                last_epoch: -1,
-                max_bytes: config.partition_max_bytes,
-            };
-            wanted.push(key.clone(), want);
-        }
-        by_broker.into_iter().map(|(broker, (_, wanted))| (broker, wanted)).collect()
+    /// Stops or resumes the reading of a partition.
+    pub(super) fn set_paused(&mut self, key: TopicPartition, paused: bool) {
+        let Some(part) = self.partitions.get_mut(&key) else { return };
+        part.paused = paused;
+        self.readable.insert(key);
     }
 
     /// Applies new metadata: changed leaders, and recreated or deleted topics. Returns whether a
@@ -228,17 +189,15 @@ impl SubscriptionState {
         config: &ConsumerConfig,
         now: Instant,
     ) -> bool {
-        if self.seen == Some(cluster.generation) {
-            return false;
+        let mut keys = std::mem::take(&mut self.unresolved);
+        if std::mem::replace(&mut self.seen, cluster.generation) != cluster.generation {
+            keys.extend(self.partitions.iter().map(|(key, _)| key.clone()));
         }
         let (mut unknown, mut gone) = (false, Vec::new());
-        let keys: Vec<TopicPartition> = self.partitions.keys().cloned().collect();
         for key in keys {
             let generation = self.next_generation();
             let Some(part) = self.partitions.get_mut(&key) else { continue };
-            if part.fetch_state == FetchState::NoPosition
-                && part.retry_at.is_none_or(|at| at <= now)
-            {
+            if part.fetch_state == FetchState::NoPosition && !part.is_delayed(now) {
                 part.retry_at = Some(now + Duration::from_secs(1));
                 let (topic, partition) = key.clone().into_parts();
                 self.errors.push_back(ConsumeError::NoOffset { topic, partition });
@@ -248,6 +207,9 @@ impl SubscriptionState {
                 .is_some_and(|t| (0..t.partitions.len() as i32).contains(&key.partition.get()));
             let leader = cluster.leader(&key.topic, key.partition.get());
             part.leader = leader.filter(|_| exists).map(|(leader, _)| leader);
+            if part.leader.is_none() || part.fetch_state == FetchState::NoPosition {
+                self.unresolved.insert(key.clone());
+            }
             match topic.filter(|_| exists) {
                 Some(topic) => {
                     part.unknown_since = None;
@@ -285,10 +247,6 @@ impl SubscriptionState {
                 key.partition.get()
             );
             self.remove(&key);
-        }
-        let no_position = |part: &PartitionState| part.fetch_state == FetchState::NoPosition;
-        if !unknown && !self.partitions.values().any(no_position) {
-            self.seen = Some(cluster.generation);
         }
         unknown
     }
@@ -332,6 +290,7 @@ impl SubscriptionState {
         part.buffered += completed_fetch.bytes;
         self.buffered += completed_fetch.bytes;
         part.completed_fetches.push_back(completed_fetch);
+        self.readable.insert(key.clone());
     }
 
     /// Fetches from a closer replica until `until`, or until that fails (KIP-392).
@@ -451,20 +410,6 @@ impl SubscriptionState {
             part.retry_at = Some(until);
         }
     }
-}
-
-/// The broker to fetch from: the preferred replica if it is online, else the leader.
-fn read_replica(
-    key: &TopicPartition,
-    part: &PartitionState,
-    cluster: &Cluster,
-    now: Instant,
-) -> Option<i32> {
-    let leader = part.leader?;
-    let near = part.preferred_replica.filter(|(replica, until)| {
-        *until > now && cluster.has_live_replica(&key.topic, key.partition.get(), *replica)
-    });
-    Some(near.map_or(leader, |(replica, _)| replica))
 }
 
 fn unknown_partition(key: &TopicPartition, topic: Option<&Arc<Topic>>) -> ConsumeError {

@@ -84,7 +84,7 @@ impl ConsumerShared {
     fn add_new_partitions<'a>(&self, found: impl Iterator<Item = &'a TopicPartition>) {
         let mut state = self.state.lock();
         for key in found {
-            if !state.partitions.contains_key(key) {
+            if state.partitions.get(key).is_none() {
                 tracing::debug!(
                     "{}[{}] is new; reading it from the start",
                     key.topic,
