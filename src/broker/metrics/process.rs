@@ -40,6 +40,11 @@ pub fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
     if let Some(threads) = field_value(&status, "Threads:") {
         writer.gauge("process_threads", "Threads", threads)?;
     }
+    writer.gauge(
+        "klog_event_loop_max_load",
+        "Part of the time in which the busiest event loop works; 1 if it is stuck",
+        f64::from(klog_os::event_loops::highest_load()),
+    )?;
     writer.gauges(
         "klog_build_info",
         "The version of klog; always 1",

@@ -42,6 +42,13 @@ pub fn enable(count: usize) {
     LOOPS.get_or_init(|| Mutex::new(EventLoops { started, loads, measured: Instant::now() }));
 }
 
+/// The part of the time in which the busiest loop has worked lately: 0 to 1.
+pub fn highest_load() -> f32 {
+    let Some(mut loops) = LOOPS.get().map(Mutex::lock) else { return 0.0 };
+    loops.measure(Instant::now());
+    loops.loads.iter().copied().fold(0.0, f32::max).min(1.0)
+}
+
 /// Whether this thread belongs to a loop.
 pub(crate) fn is_loop() -> bool {
     IS_LOOP.get()
