@@ -36,10 +36,10 @@ use std::process::ExitCode;
 
 /// Runs the command of this process's arguments.
 pub fn main() -> ExitCode {
-    // The allocator asks for huge pages, and each occupies 2 MiB from its first byte on. Producers
-    // and consumers keep them: their large buffers are faster that way.
-    if std::env::args_os().any(|arg| arg == "serve" || Path::new(&arg).ends_with("klog-serve")) {
-        klog_os::platform::disable_huge_pages();
+    // The allocator asks for huge pages, and each occupies 2 MiB from its first byte on. Only
+    // clients get them: their large buffers are faster that way.
+    if !std::env::args_os().any(|arg| arg == "serve" || Path::new(&arg).ends_with("klog-serve")) {
+        klog_os::platform::restore_huge_pages();
     }
     if std::env::var_os("KRB5_CONFIG").is_none()
         && let Some(path) = klog_kerberos::java_option("java.security.krb5.conf")

@@ -8,6 +8,7 @@ use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::FileExt as _;
 use std::os::unix::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use rustix::fs::{Advice, CWD, Mode, OFlags, ResolveFlags, fadvise, fstatfs, openat2};
@@ -21,6 +22,8 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::unix::pipe;
 
 use super::read_proc;
+
+static HAD_HUGE_PAGES: AtomicBool = AtomicBool::new(false);
 
 /// Whether this build has Linux's calls, and not their fallbacks.
 pub const IS_LINUX: bool = true;
@@ -113,7 +116,17 @@ pub fn lower_thread_priority(steps: i32) {
 
 /// Turns transparent huge pages off for this process, if the kernel allows it.
 pub fn disable_huge_pages() {
-    let _ = rustix::thread::disable_transparent_huge_pages(true);
+    if rustix::thread::transparent_huge_pages_are_disabled() == Ok(false) {
+        HAD_HUGE_PAGES.store(true, Ordering::Relaxed);
+        let _ = rustix::thread::disable_transparent_huge_pages(true);
+    }
+}
+
+/// Undoes [`disable_huge_pages`]. They stay off if the parent process turned them off.
+pub fn restore_huge_pages() {
+    if HAD_HUGE_PAGES.swap(false, Ordering::Relaxed) {
+        let _ = rustix::thread::disable_transparent_huge_pages(false);
+    }
 }
 
 /// The path of a file below `/proc`.

@@ -42,6 +42,19 @@ mod tests {
     }
 
     #[test]
+    fn read_from_the_cache_does_not_wait_for_the_disk() {
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(&[7; 1 << 20]).unwrap();
+        file.sync_all().unwrap();
+        let mut byte = [0];
+        assert_eq!(read_cached(&file, &mut byte, 0).unwrap().unwrap(), 1);
+        assert_eq!(byte, [7]);
+        // The kernel may keep a page, or load it at once.
+        let is_refused = || !drop_cached(&file) || read_cached(&file, &mut [0], 1 << 19).is_none();
+        assert!(std::iter::repeat_with(is_refused).take(1000).any(|is_refused| is_refused));
+    }
+
+    #[test]
     fn host_name_is_that_of_uname() {
         let printed = std::process::Command::new("uname").arg("-n").output().unwrap().stdout;
         assert_eq!(host_name().as_bytes(), printed.trim_ascii());

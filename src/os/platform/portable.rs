@@ -76,6 +76,8 @@ pub fn lower_thread_priority(_steps: i32) {}
 
 pub fn disable_huge_pages() {}
 
+pub fn restore_huge_pages() {}
+
 pub fn proc_path(_name: &str) -> Option<PathBuf> {
     None
 }

@@ -45,7 +45,7 @@ fn idle_broker_needs_little_memory() {
         }
     }
     // The fallbacks leave huge pages on.
-    let most = if klog::os::platform::IS_LINUX { 8 << 10 } else { 64 << 10 };
+    let most = if klog::os::platform::IS_LINUX { 5 << 10 } else { 64 << 10 };
     assert!((1..most).contains(&kib), "{kib} KiB besides the program itself");
 }
 
