@@ -231,6 +231,11 @@ impl Broker {
         usage::memory_mb(self.id()?, "VmRSS")
     }
 
+    /// The part of its RSS that is no file's cache, in MB.
+    pub fn anonymous_mb(&self) -> anyhow::Result<f64> {
+        usage::memory_mb(self.id()?, "RssAnon")
+    }
+
     /// The most that it has held since its start, in MB.
     pub fn peak_mb(&self) -> anyhow::Result<f64> {
         usage::memory_mb(self.id()?, "VmHWM")

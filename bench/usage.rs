@@ -62,7 +62,7 @@ pub fn thread_cpu_seconds() -> f64 {
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
-/// `VmRSS`, what a process holds, or `VmHWM`, the most that it has held, in MB.
+/// A field of `/proc/PID/status`, such as `VmRSS`, in MB.
 pub fn memory_mb(process: u32, field: &str) -> anyhow::Result<f64> {
     let status = fs::read_to_string(format!("/proc/{process}/status"))?;
     let line = status.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));

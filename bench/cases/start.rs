@@ -19,7 +19,7 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
     first_ack(&mut broker, TOPIC)?;
     let fresh = clock.elapsed();
     thread::sleep(REST);
-    let idle = broker.rss_mb()?;
+    let (idle, anonymous) = (broker.rss_mb()?, broker.anonymous_mb()?);
     broker.stop()?;
     let again = timed_start(&mut broker, TOPIC)?;
     let (cpu, peak) = (broker.cpu_seconds()?, broker.peak_mb()?);
@@ -31,6 +31,7 @@ pub fn run(options: &Options, subject: &Subject) -> anyhow::Result<Vec<Figure>> 
         Figure::new("the topic exists: broker CPU to first ack, ms", cpu * 1e3),
         Figure::new("the topic exists: broker peak RSS, MB", peak),
         idle.aim(at_most(0.05, Of::Kafka)).aim(at_most(22.0, Of::One)).in_row(11),
+        Figure::new("of that, not the cache of files, MB", anonymous),
     ])
 }
 

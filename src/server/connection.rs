@@ -2,6 +2,7 @@
 //! a response is pending, the next requests are read and served, up to a limit in number and in
 //! bytes; at the limit the socket is not read.
 
+use std::mem::replace;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,6 +22,7 @@ use klog_net::{Connection, Frame, FrameError, FrameLimits, HandshakeError};
 use klog_os::event_loops::Seat;
 use klog_os::{Deadline, StopSignal};
 use klog_wire::Request as _;
+use klog_wire::api_versions::ApiVersionsRequest;
 use klog_wire::produce::ProduceRequest;
 use klog_wire::sasl_authenticate::SaslAuthenticateRequest;
 
@@ -109,13 +111,15 @@ async fn receive(
             buffer = BytesMut::new();
         }
         let length = bytes.len();
-        limits.last_frame = length;
+        // A health check ends with its first request, and a move costs more than that request.
+        let is_greeting = replace(&mut limits.last_frame, length) == 0
+            && bytes.starts_with(&ApiVersionsRequest::API.key.to_be_bytes());
         let start = RequestStats::start_request(&bytes);
         responses.beside(pin!(slice.yield_if_over(start.at))).await;
         // Handshakes and logins take long, and heartbeats must not wait for records: they stay
         // off the loops.
         let may_move = !is_for_controller && !session.awaits_login() && !responses.is_sending();
-        if may_move && seat.rebalance(start.at).await {
+        if may_move && !is_greeting && seat.rebalance(start.at).await {
             let Some(moved) = responses.move_here(connection).await else { return };
             connection = moved;
         }
