@@ -93,6 +93,10 @@ impl FetchPlan {
         now: Instant,
     ) -> Vec<(i32, FetchRequest)> {
         let mut requests = Vec::new();
+        // Paused partitions do not count, or they could stall the others.
+        if state.has_readable(config.prefetch_bytes.max(1)) {
+            return requests;
+        }
         for (broker, source) in &mut self.sources {
             let is_here = |key: &TopicPartition| self.routes.get(key) == Some(broker);
             if !source.is_busy && source.prepare(is_here, state, config, now) {
@@ -131,11 +135,14 @@ impl Source {
                 return false;
             };
             let is_full = part.buffered >= per_part;
-            // Partitions without buffered data are always fetched, or reading could stall.
+            // Partitions without buffered data get their turn even if others take the room.
             let is_wanted = part.fetch_state == FetchState::Fetching
                 && !part.is_delayed(now)
                 && !is_full
                 && (room > 0 || part.buffered == 0);
+            if is_wanted && part.watermarks.high_watermark < 0 {
+                self.session.ask_afresh(key);
+            }
             self.session.set(key, is_wanted.then(|| request(part, config)));
             let is_lagging = is_wanted && !part.at_end(config);
             let is_active = is_lagging || part.buffered > 0;
@@ -178,6 +185,7 @@ fn read_replica(
 mod tests {
     use std::time::Duration;
 
+    use super::super::super::decode::CompletedFetch;
     use super::super::super::record::StartAt;
     use super::*;
 
@@ -280,11 +288,47 @@ mod tests {
     #[test]
     fn partition_with_records_waits_for_room_in_the_buffer() {
         let mut planned = Planned::at_end(2);
-        planned.part(0).buffered = 1;
-        planned.state.buffered = planned.config.prefetch_bytes;
+        (planned.part(0).buffered, planned.part(1).buffered) = (1, 1);
+        planned.state.buffered = planned.config.prefetch_bytes - 1;
+        assert_eq!(planned.fetch(), [(1, vec![], vec![1])]);
+        planned.state.buffered = 2;
+        assert_eq!(planned.fetch(), [(1, vec![(1, 0)], vec![])]);
+    }
+
+    #[test]
+    fn full_buffer_stops_all_fetches_unless_its_partitions_are_paused() {
+        let mut planned = Planned::at_end(2);
+        planned.config.prefetch_bytes = 10;
+        (planned.part(0).buffered, planned.state.buffered) = (10, 10);
+        assert_eq!(planned.fetch(), []);
+        planned.state.set_paused(key(0), true);
         assert_eq!(planned.fetch(), [(1, vec![], vec![0])]);
-        planned.state.buffered = 1;
-        assert_eq!(planned.fetch(), [(1, vec![(0, 0)], vec![])]);
+    }
+
+    #[test]
+    fn partition_that_is_assigned_again_gets_its_watermarks_from_a_full_fetch() {
+        let mut planned = Planned::at_end(2);
+        planned.part(1).watermarks.high_watermark = -1;
+        assert_eq!(planned.fetch(), [(1, vec![(0, 0), (1, 0)], vec![])]);
+    }
+
+    #[test]
+    fn lost_offset_behind_unread_records_is_not_fetched_in_a_tight_loop() {
+        let mut planned = Planned::at_end(1);
+        let unread = CompletedFetch::new(vec![0].into(), Vec::new());
+        planned.part(0).completed_fetches.push_back(unread);
+        let asked = planned.plan.session(1).get(&key(0)).unwrap();
+        planned.state.on_out_of_range(&key(0), &asked, &planned.config);
+        assert_eq!(planned.fetch(), []);
+    }
+
+    #[test]
+    fn late_answers_to_repeated_lookups_leave_the_position_alone() {
+        let mut planned = Planned::at_end(1);
+        planned.part(0).fetch_from = 5;
+        planned.state.on_found(&key(0), 0, 9);
+        planned.state.on_validated(&key(0), 0, 2, &planned.config);
+        assert_eq!((planned.part(0).position, planned.part(0).fetch_from), (Some(0), 5));
     }
 
     #[test]

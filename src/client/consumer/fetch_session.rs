@@ -54,6 +54,14 @@ impl FetchSession {
         }
     }
 
+    /// Makes the next response include this partition. An incremental response would leave it out
+    /// if the broker has it in the session already, and has nothing new.
+    pub(super) fn ask_afresh(&mut self, key: &TopicPartition) {
+        if self.changed.get(key).map_or_else(|| self.wanted.contains_key(key), Option::is_some) {
+            self.epoch = 0;
+        }
+    }
+
     pub(super) fn get(&self, key: &TopicPartition) -> Option<PartitionRequest> {
         self.wanted.get(key).copied()
     }

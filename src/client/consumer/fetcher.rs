@@ -19,7 +19,7 @@ use super::ConsumerShared;
 use super::fetch_plan::Lookup;
 use super::fetch_session::{FetchSession, PartitionRequest};
 use super::partition_state::{FetchState, Watermarks};
-use super::subscription_state::{FetchedPartition, SubscriptionState};
+use super::subscription_state::{FetchedPartition, RETRY, SubscriptionState};
 use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_net::RequestConnection;
 use klog_wire::Records;
@@ -30,8 +30,6 @@ use klog_wire::offset_for_leader_epoch::{
 
 /// First version of Fetch with topic ids.
 const FETCH_BY_ID: i16 = 13;
-/// Pause before a partition is fetched again after a retriable error.
-const RETRY: Duration = Duration::from_millis(100);
 
 /// Runs until the consumer is dropped.
 pub(super) async fn run(shared: Arc<ConsumerShared>, stop: CancellationToken) {

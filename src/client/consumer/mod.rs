@@ -228,7 +228,7 @@ impl Consumer {
     }
 
     /// Size of the fetched records that `poll` has not returned. May exceed `prefetch_bytes` by one
-    /// response.
+    /// response of each broker, and by the records of paused partitions.
     pub fn buffered_bytes(&self) -> usize {
         self.shared.state.lock().buffered
     }

@@ -20,6 +20,8 @@ use klog_record::split_fetched;
 
 /// How long metadata may lack a partition before `poll` returns an error.
 const UNKNOWN_FOR: Duration = Duration::from_secs(5);
+/// The pause before a partition is fetched again after a retriable error.
+pub(super) const RETRY: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Default)]
 pub(super) struct SubscriptionState {
@@ -38,6 +40,7 @@ pub(super) struct SubscriptionState {
     unresolved: BTreeSet<TopicPartition>,
     /// Includes each partition that has fetched records and is not paused.
     readable: BTreeSet<TopicPartition>,
+    paused: BTreeSet<TopicPartition>,
     /// The partition that the last `poll` read first. Rotates, so that no partition starves.
     read_first: Option<TopicPartition>,
 }
@@ -63,6 +66,7 @@ impl SubscriptionState {
     /// Replaces the assignment. A negative partition number is reported by the next `poll`.
     pub(super) fn assign(&mut self, partitions: &[(TopicName, i32, StartAt)]) {
         self.partitions.clear();
+        self.paused.clear();
         self.buffered = 0;
         for (topic, partition, at) in partitions {
             let start = InitialPosition { at: Some(*at), epoch: None, is_committed: false };
@@ -94,6 +98,7 @@ impl SubscriptionState {
     pub(super) fn remove(&mut self, key: &TopicPartition) {
         let freed = self.partitions.remove(key).map_or(0, |part| part.buffered);
         self.buffered -= freed;
+        self.paused.remove(key);
     }
 
     fn next_generation(&mut self) -> u64 {
@@ -174,11 +179,22 @@ impl SubscriptionState {
         later.or(self.readable.first()).cloned()
     }
 
+    /// Whether the partitions that are not paused have this many bytes buffered.
+    pub(super) fn has_readable(&self, bytes: usize) -> bool {
+        let paused = self.paused.iter().filter_map(|key| Some(self.partitions.get(key)?.buffered));
+        self.buffered >= bytes && self.buffered - paused.sum::<usize>() >= bytes
+    }
+
     /// Stops or resumes the reading of a partition.
     pub(super) fn set_paused(&mut self, key: TopicPartition, paused: bool) {
         let Some(part) = self.partitions.get_mut(&key) else { return };
         part.paused = paused;
-        self.readable.insert(key);
+        if paused {
+            self.paused.insert(key);
+        } else {
+            self.paused.remove(&key);
+            self.readable.insert(key);
+        }
     }
 
     /// Applies new metadata: changed leaders, and recreated or deleted topics. Returns whether a
@@ -283,7 +299,7 @@ impl SubscriptionState {
         if next == part.fetch_from {
             // No complete new batch: `read` reports the reason. Pause instead of fetching in a
             // tight loop.
-            part.retry_at = Some(Instant::now() + Duration::from_millis(100));
+            part.retry_at = Some(Instant::now() + RETRY);
         }
         part.fetch_from = next;
         let completed_fetch = CompletedFetch::new(fetched.records, fetched.aborted);
@@ -320,12 +336,13 @@ impl SubscriptionState {
     ) {
         let generation = self.next_generation();
         let Some(part) = self.partitions.get_mut(key) else { return };
-        let unread = !part.completed_fetches.is_empty();
-        if part.fetch_from != asked.fetch_offset
-            || part.fetch_state != FetchState::Fetching
-            || unread
-        {
-            return; // buffered records come first; then the fetch is repeated
+        if part.fetch_from != asked.fetch_offset || part.fetch_state != FetchState::Fetching {
+            return;
+        }
+        if !part.completed_fetches.is_empty() {
+            // Buffered records come first; then the fetch is repeated.
+            part.retry_at = Some(Instant::now() + RETRY);
+            return;
         }
         let lost = part.position;
         self.errors.extend(part.reset(key, config, generation));
@@ -335,7 +352,8 @@ impl SubscriptionState {
     /// Sets the position that ListOffsets found.
     pub(super) fn on_found(&mut self, key: &TopicPartition, generation: u64, offset: i64) {
         let Some(part) = self.partitions.get_mut(key) else { return };
-        if part.generation == generation {
+        // A lookup may be repeated while the first one is under way.
+        if part.generation == generation && matches!(part.fetch_state, FetchState::AwaitReset(_)) {
             part.lookup_pending = false;
             part.fetch_state = FetchState::Fetching;
             part.lost = None;
@@ -356,7 +374,7 @@ impl SubscriptionState {
     ) {
         let next_generation = self.next_generation();
         let Some(part) = self.partitions.get_mut(key) else { return };
-        if part.generation != generation {
+        if part.generation != generation || part.fetch_state != FetchState::AwaitValidation {
             return;
         }
         part.lookup_pending = false;
