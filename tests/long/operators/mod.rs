@@ -17,6 +17,7 @@ use std::time::Instant;
 use harness::operators::site::{KAFKA, Kind, Site};
 use harness::operators::{ACTIONS, ALL, Action, TIERED};
 use harness::seed;
+use harness::wait::until;
 use rand::RngExt;
 
 const AT_A_TIME: usize = 5;
@@ -48,7 +49,13 @@ fn damaged_replica_heals_under_a_controller_of_kafka() {
     let leads =
         |node| fs::read_to_string(&file).unwrap().contains(&format!(r#""leaderId":{node},"#));
     while let Some(node) = site.members().into_iter().find(|it| site.is_klog(*it) && leads(*it)) {
+        // The other node of klog would win each election, unless it lacks the leader's last records.
+        let other =
+            site.one_of(&Vec::from_iter(site.members().into_iter().filter(|it| *it != node)));
+        site.stop(other);
         site.stop(node);
+        site.up(other);
+        until("one of the two is elected", || (leads(KAFKA) || leads(other)).then_some(()));
         site.up(node);
         site.heal();
     }
