@@ -52,7 +52,12 @@ pub fn java_of(version: &str) -> Command {
     let libs = jars(version);
     let mut command = Command::new("java");
     command.args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"]);
-    command.arg(format!("{}:{}/*", fetched("java").display(), libs.display()));
+    command.arg(format!("{}/*:{}", libs.display(), fetched("java").display()));
+    let archive = checkout::root().join(format!("target/peers/kafka-{version}.jsa"));
+    if archive.exists() {
+        // Another JVM ignores the archive, and would say so on stdout.
+        command.arg(format!("-XX:SharedArchiveFile={}", archive.display())).arg("-Xlog:disable");
+    }
     command.arg(
         "-Dlog4j2.configurationFile=".to_owned() + &source("java/log4j2.xml").to_string_lossy(),
     );
