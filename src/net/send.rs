@@ -2,12 +2,14 @@
 
 use std::io::{self, IoSlice};
 use std::os::fd::AsFd as _;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use socket2::SockRef;
 use tokio::io::Interest;
 use tokio::net::TcpStream;
+use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use klog_os::{Chunk, FileSlice, READ_AHEAD};
@@ -33,6 +35,10 @@ const PROGRESS_BYTES: usize = 1 << 20;
 /// Before longer slices, MSG_MORE would do the same, but eight consumers of one partition read a
 /// tenth less with it.
 const MAX_COPIED_BYTES: usize = 16 << 10;
+/// A call that sends more than this waits for its turn.
+const LONG_CALL_BYTES: usize = 128 << 10;
+/// The task whose turn it is may be waiting for a disk.
+const MAX_TURN_WAIT: Duration = Duration::from_millis(10);
 /// The most chunks in one vectored write.
 const MAX_PARTS: usize = 64;
 
@@ -80,24 +86,36 @@ struct Output<'a, S> {
 }
 
 impl<S: Sink> Output<'_, S> {
-    async fn writable(&mut self) -> io::Result<()> {
-        if self.sent >= PROGRESS_BYTES {
+    /// Waits until a call may send `bytes`.
+    async fn writable(&mut self, bytes: usize) -> io::Result<()> {
+        let has_progressed = self.sent >= PROGRESS_BYTES;
+        if has_progressed {
             (self.sent, self.deadline) = (0, Instant::now() + self.timeout);
-            // A fast client must not keep the event loop to itself.
-            tokio::task::yield_now().await;
         }
-        match timeout_at(self.deadline, self.stream.socket().writable()).await {
-            Ok(ready) => ready,
-            Err(_) => Err(io::Error::new(
+        let Ok(ready) = timeout_at(self.deadline, self.stream.socket().writable()).await else {
+            return Err(io::Error::new(
                 io::ErrorKind::TimedOut,
                 format!("the client accepted less than 1 MiB within {:?}", self.timeout),
-            )),
+            ));
+        };
+        if has_progressed || bytes > LONG_CALL_BYTES {
+            Box::pin(take_turn()).await;
         }
+        ready
     }
 
     fn count_sent(&mut self, count: usize) {
         self.sent += count;
     }
+}
+
+/// Lets the long calls of a thread pass one at a time, with a look at all sockets before each. A
+/// small request then waits for one such call, and not for one of each busy connection.
+async fn take_turn() {
+    thread_local!(static TURNS: Arc<Mutex<()>> = Arc::default());
+    let turns = TURNS.with(Arc::clone);
+    let _turn = tokio::time::timeout(MAX_TURN_WAIT, turns.lock()).await;
+    tokio::task::yield_now().await;
 }
 
 pub(super) async fn send_all(
@@ -134,7 +152,7 @@ pub(super) async fn send_all(
         if error.kind() != io::ErrorKind::WouldBlock {
             return Err(error);
         }
-        out.writable().await?;
+        out.writable(0).await?;
     }
     Ok(())
 }
@@ -198,7 +216,7 @@ async fn send_bytes<S: Sink>(out: &mut Output<'_, S>, chunks: &[Chunk]) -> io::R
         parts.filter(|part| !part.is_empty()).collect();
     let mut left: &mut [IoSlice<'_>] = &mut parts;
     while !left.is_empty() {
-        out.writable().await?;
+        out.writable(left.iter().map(|part| part.len()).sum()).await?;
         match out.stream.try_write(left) {
             Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
             Ok(count) => {
@@ -222,7 +240,7 @@ async fn send_by_sendfile<S: Sink>(out: &mut Output<'_, S>, slice: &FileSlice) -
             load(FileSlice { file: slice.file.clone(), position, len: most }, ahead).await;
             loaded = position + most as u64;
         }
-        out.writable().await?;
+        out.writable(most).await?;
         let stream = out.stream.socket();
         let sent = stream.try_io(Interest::WRITABLE, || {
             let file = slice.file.as_fd().ok_or(io::ErrorKind::Unsupported)?;
