@@ -34,6 +34,7 @@ mod security_error;
 mod send;
 mod stream;
 mod tls;
+mod turns;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -74,6 +75,7 @@ pub use tls::{
     CertificateDetails, ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings, Tls,
     TlsSettings, TlsSource, TlsVersion, read_private_key,
 };
+pub use turns::take_turn;
 
 use klog_auth::Principal;
 use klog_os::Chunk;

@@ -2,16 +2,15 @@
 
 use std::io::{self, IoSlice};
 use std::os::fd::AsFd as _;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use socket2::SockRef;
 use tokio::io::Interest;
 use tokio::net::TcpStream;
-use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
+use super::take_turn;
 use klog_os::{Chunk, FileSlice, READ_AHEAD};
 
 /// The way to send file slices.
@@ -37,8 +36,6 @@ const PROGRESS_BYTES: usize = 1 << 20;
 const MAX_COPIED_BYTES: usize = 16 << 10;
 /// A call that sends more than this waits for its turn.
 const LONG_CALL_BYTES: usize = 128 << 10;
-/// The task whose turn it is may be waiting for a disk.
-const MAX_TURN_WAIT: Duration = Duration::from_millis(10);
 /// The most chunks in one vectored write.
 const MAX_PARTS: usize = 64;
 
@@ -99,7 +96,7 @@ impl<S: Sink> Output<'_, S> {
             ));
         };
         if has_progressed || bytes > LONG_CALL_BYTES {
-            Box::pin(take_turn()).await;
+            take_turn().await;
         }
         ready
     }
@@ -107,15 +104,6 @@ impl<S: Sink> Output<'_, S> {
     fn count_sent(&mut self, count: usize) {
         self.sent += count;
     }
-}
-
-/// Lets the long calls of a thread pass one at a time, with a look at all sockets before each. A
-/// small request then waits for one such call, and not for one of each busy connection.
-async fn take_turn() {
-    thread_local!(static TURNS: Arc<Mutex<()>> = Arc::default());
-    let turns = TURNS.with(Arc::clone);
-    let _turn = tokio::time::timeout(MAX_TURN_WAIT, turns.lock()).await;
-    tokio::task::yield_now().await;
 }
 
 pub(super) async fn send_all(

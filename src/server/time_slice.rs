@@ -41,7 +41,7 @@ impl TimeSlice {
         if take(&mut self.has_waited) {
             self.start = now;
         } else if now.duration_since(self.start) > TIME_SLICE {
-            tokio::task::yield_now().await;
+            klog_net::take_turn().await;
             self.start = Instant::now();
         }
     }
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     fn yields(slice: &mut TimeSlice, now: Instant) -> bool {
-        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         runtime.block_on(async {
             tokio::select! { biased; () = slice.yield_if_over(now) => false, () = async {} => true }
         })
