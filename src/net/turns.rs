@@ -1,7 +1,6 @@
 //! Busy connections of a thread take turns, with a look at all sockets before each turn. A small
 //! request then waits for one turn, and not for one of each busy connection.
 
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,10 +14,8 @@ thread_local! {
 }
 
 /// Waits for the caller's next turn, which lasts until the caller waits again.
-pub fn take_turn() -> Pin<Box<dyn Future<Output = ()> + Send>> {
+pub async fn take_turn() {
     let turns = TURNS.with(Arc::clone);
-    Box::pin(async move {
-        let _turn = tokio::time::timeout(MAX_WAIT, turns.lock()).await;
-        tokio::task::yield_now().await;
-    })
+    let _turn = tokio::time::timeout(MAX_WAIT, turns.lock()).await;
+    tokio::task::yield_now().await;
 }
