@@ -116,18 +116,21 @@ impl Raft {
                 return self.avoid_for_long(address);
             }
             Fetched::Records(records) => {
-                let known = high_watermark.unwrap_or_default();
+                let mut earlier = None;
                 if let Role::Follower(follower) = &mut self.role {
-                    follower.leader_high_watermark = known;
+                    earlier =
+                        std::mem::replace(&mut follower.leader_high_watermark, high_watermark);
                     if std::mem::take(&mut follower.has_asked) {
                         follower.update_voter_at = self.now + self.settings.fetch_timeout_ms / 2;
                     }
                 }
-                if high_watermark.is_some_and(|end| self.log.flushed() >= end) {
+                // While the log grows, the newest high watermark can always be ahead. An earlier
+                // one also covers all records that were committed before this node's start.
+                if earlier.or(high_watermark).is_some_and(|end| self.log.flushed() >= end) {
                     self.rejoin();
                 }
                 if records.is_empty() {
-                    self.commit(known);
+                    self.commit(high_watermark.unwrap_or_default());
                 } else {
                     let epoch = self.election.epoch;
                     self.is_appending = true;
@@ -174,7 +177,9 @@ impl Raft {
             }
         }
         match &self.role {
-            Role::Follower(follower) => self.commit(follower.leader_high_watermark),
+            Role::Follower(follower) => {
+                self.commit(follower.leader_high_watermark.unwrap_or_default())
+            }
             Role::Leader(_) => self.advance_high_watermark(),
             _ => {}
         }

@@ -66,7 +66,7 @@ pub struct Follower {
     /// long to refuse, and the node must not stop reading the log for that.
     pub(super) has_asked: bool,
     /// The high watermark of the newest response.
-    pub(super) leader_high_watermark: Offset,
+    pub(super) leader_high_watermark: Option<Offset>,
     /// The snapshot that is being fetched, and how much of it is here.
     pub(super) download: Option<(LogEnd, u64)>,
 }

@@ -485,3 +485,22 @@ fn voter_is_asked_again_once_it_has_lost_the_leader_too() {
     assert!(!node.vote(3, 5, end(5, 2), true));
     assert!(node.sent().iter().any(to_third));
 }
+
+/// A leader that commits without this node reports each record as committed while it sends it.
+#[test]
+fn node_with_an_empty_disk_catches_up_while_the_log_grows() {
+    let mut node = Node::follower();
+    node.raft.is_rejoining = true;
+    let mut receive = |end: i64, high_watermark: i64| {
+        let (id, _) = node.sent().swap_remove(0);
+        let high_watermark = Some(Offset::new(high_watermark));
+        let fetched = Fetched::Records(Bytes::from_static(b"batch"));
+        node.answer(id, Some(2), Body::Fetch { high_watermark, log_start: Offset::ZERO, fetched });
+        let batch = AppendedBatch { epoch: epoch(5), end: Offset::new(end), control: Vec::new() };
+        node.step(Input::Appended(vec![batch]));
+        node.raft.is_rejoining()
+    };
+    assert!(receive(3, 10) && receive(9, 11), "committed records are missing");
+    receive(12, 12);
+    assert!(!receive(13, 13));
+}

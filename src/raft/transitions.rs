@@ -8,7 +8,7 @@ use super::messages::{Endpoints, NodeId};
 use super::quorum_state::ElectionState;
 use super::role::{Follower, Nominee, Resigned, Role, Tally};
 use super::{Effect, Raft, voters};
-use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_base::{ErrorCode, LeaderEpoch};
 use klog_record::control::{ControlRecord, LeaderChange};
 
 /// Another node claims that two nodes lead one epoch.
@@ -107,7 +107,7 @@ impl Raft {
             update_voter_at: self.now + self.settings.fetch_timeout_ms,
             has_updated_voter: false,
             has_asked: false,
-            leader_high_watermark: Offset::ZERO,
+            leader_high_watermark: None,
             download: None,
         }));
     }
