@@ -114,8 +114,7 @@ impl QuorumMembership {
             return require_no_other(config).await;
         }
         let timeout = millis(config.quorum.fetch_ms);
-        // A leader gives up after this time without a majority.
-        let outdated_at = Instant::now() + timeout * 3 / 2;
+        let trusts_leaders_at = Instant::now() + outdated_leader_wait(config);
         let mut lobby = Lobby::open(config, os, listeners, blank.says(), waiting_facts(config));
         let (arrival, cluster_id) = match self.has_others() {
             true => self.ask_others(config, &blank, waiting).await,
@@ -124,11 +123,9 @@ impl QuorumMembership {
             }
             false => self.listen(config, &mut lobby, timeout, waiting).await?,
         };
-        // With its earlier disk, this voter may have helped to replace a leader that does not know it
-        // yet. That leader's log is outdated, and must not pass for the quorum's.
         let is_voter = config.quorum.voters.iter().any(|(id, ..)| *id == config.node_id);
         if arrival == Arrival::Rejoins && (is_voter || blank.cluster_id.is_some()) {
-            sleep_until(outdated_at).await;
+            sleep_until(trusts_leaders_at).await;
         }
         waiting.end();
         self.arrival = arrival;
@@ -215,6 +212,13 @@ impl QuorumMembership {
             }
         }
     }
+}
+
+/// A leader gives up after this time without a majority. A voter with an empty or restored disk
+/// waits so long: with its earlier disk, it may have helped to replace a leader that does not know
+/// it yet. That leader's log is outdated, and must not pass for the quorum's.
+pub(super) fn outdated_leader_wait(config: &BrokerConfig) -> Duration {
+    millis(config.quorum.fetch_ms) * 3 / 2
 }
 
 /// The id for a cluster that this node founds.

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
-use super::arrival::{PAUSES, waiting_facts};
+use super::arrival::{PAUSES, outdated_leader_wait, waiting_facts};
 use super::lobby::Lobby;
 use super::quorum_membership::QuorumMembership;
 use super::retirement;
@@ -32,6 +32,8 @@ struct Suspect {
     origin: String,
     /// `klog cluster recover --as-copy` has made it a cluster, which has not run yet.
     is_new_copy: bool,
+    /// Whether it may have lost votes and records.
+    is_restored: bool,
     /// Its address in the metadata, if it has another one now.
     old_address: Option<String>,
     /// Whether it has other voters to call.
@@ -57,6 +59,7 @@ impl Suspect {
             cluster_id: stopped.cluster_id().to_owned(),
             origin: copy_of.clone().unwrap_or_else(|| stopped.cluster_id().to_owned()),
             is_new_copy: memory.is_recovered() && copy_of.is_some(),
+            is_restored: memory.is_copy() && !memory.is_recovered(),
             old_address,
             has_voters: !stopped.others.is_empty(),
             facts: NodeFacts {
@@ -135,6 +138,9 @@ impl QuorumMembership {
             sleep(pause).await;
         }
         waiting.end();
+        if suspect.is_restored && suspect.has_voters {
+            sleep_until(begun + outdated_leader_wait(config)).await;
+        }
         let old = suspect.old_address.filter(|_| !suspect.is_new_copy);
         let twin = self.twin_among(config.node_id, &suspect.cluster_id, old.as_slice()).await;
         twin.map_or(Ok(()), |reason| Err(retirement::retire(config, os, reason).into()))
@@ -185,6 +191,7 @@ mod tests {
             cluster_id: "original".into(),
             origin: "original".into(),
             is_new_copy: false,
+            is_restored: true,
             old_address: Some("old".into()),
             has_voters: true,
             facts: NodeFacts { node: 2, end: 10, ..Default::default() },

@@ -35,7 +35,7 @@ pub enum StartError {
     OtherVoters { path: PathBuf, cluster_id: String, known: Vec<i32>, named: Vec<i32> },
     /// The leader lacks records that this node knows as committed. Nothing was changed.
     #[error(
-        "the other controllers have lost metadata: {path} has committed records before offset {committed}, but shares only those before {common} with their leader. To keep this node's metadata, stop all controllers, run `klog cluster recover --data-dir {dir}`, and start this node first; to take theirs, move the directory away", path = path.display(), dir = quoted(path.parent().unwrap_or(path))
+        "the other controllers have lost metadata: {path} has committed records before offset {committed}, but shares only those before {common} with their leader. To keep this node's metadata, stop all controllers, run `klog cluster recover --data-dir {dir}`, and start this node first; to take theirs, move only {path} away", path = path.display(), dir = quoted(path.parent().unwrap_or(path))
     )]
     Forgotten { path: PathBuf, committed: Offset, common: Offset },
     /// The records contradict each other, or belong to a newer Kafka.
