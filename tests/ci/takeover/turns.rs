@@ -16,6 +16,7 @@ use harness::broker::Broker;
 use harness::clients::librdkafka::{self, Admin, config};
 use harness::clients::transactions::{downgrade_transactions, until_stable};
 use harness::clients::transactor::Isolation;
+use harness::cluster::quorum_state::complaints;
 use harness::dump::dump;
 use harness::offsets::until_ready;
 use harness::raw::Raw;
@@ -323,11 +324,9 @@ fn in_turns(end: fn(&mut Broker), transactions_v1: bool) -> Broker {
     let after = segments(&broker);
     assert_kept(&files, &after);
     assert!(!after.keys().any(|path| path.starts_with("compact-") || path.starts_with("passing-")));
-    let log = broker.log();
-    for line in
-        log[seen..].lines().filter(|line| line.contains(" ERROR ") || line.contains(" WARN "))
-    {
-        assert!(EXPECTED.iter().any(|known| line.contains(known)), "{line}");
+    for entry in complaints(&broker.log()[seen..], &[" ERROR ", " WARN "]) {
+        let line = entry.lines().next().unwrap_or_default();
+        assert!(EXPECTED.iter().any(|known| line.contains(known)), "{entry}");
     }
 
     broker.hand_over();

@@ -72,7 +72,8 @@ pub fn verify(cluster: &mut KafkaCluster) -> Image {
     let snapshots: Vec<usize> = stored.iter().map(|it| it.snapshots.len()).collect();
     println!("the quorum: {} records, snapshots {snapshots:?}, leaders {leaders:?}", end);
     for node in &cluster.controllers {
-        assert_eq!(complaints(node), [""; 0], "controller {} complains", node.id);
+        let errors = complaints(&node.log(), &[" ERROR ", " FATAL ", "klog: bug"]);
+        assert_eq!(errors, [""; 0], "controller {} complains", node.id);
     }
     same_image(&stored, end)
 }
@@ -195,13 +196,12 @@ fn leaders(cluster: &KafkaCluster, stored: &[Stored]) -> BTreeMap<i32, BTreeSet<
     leaders
 }
 
-fn complaints(node: &KafkaNode) -> Vec<String> {
-    let log = node.log();
+/// The entries of a log at these levels, without the errors that Kafka causes by itself.
+pub fn complaints(log: &str, levels: &[&str]) -> Vec<String> {
     let lines: Vec<&str> = log.lines().collect();
     // Java names the exception in the next line.
     let with_next = |at: usize| lines[at..lines.len().min(at + 2)].join("\n");
-    let is_error =
-        |line: &str| [" ERROR ", " FATAL ", "klog: bug"].iter().any(|it| line.contains(it));
+    let is_error = |line: &str| levels.iter().any(|it| line.contains(it));
     let errors = (0..lines.len()).filter(|at| is_error(lines[*at])).map(with_next);
     errors.filter(|error| !EXPECTED_ERRORS.iter().any(|known| error.contains(known))).collect()
 }
