@@ -98,23 +98,24 @@ impl Peer {
     async fn run(self, mut requests: UnboundedReceiver<(RequestId, Request)>) {
         let (mut next, mut is_gone) = (requests.recv().await, false);
         while let Some((id, request)) = next {
+            let probes = self.probes_machine && matches!(request, Request::Fetch(_));
             let response = tokio::select! {
-                            response = self.ask(&request) => {
-             is_gone &= response.is_err();
-             response
-            }
-                            () = self.machine_gone(is_gone), if self.probes_machine && matches!(request, Request::Fetch(_)) => {
-                                self.link.close().await;
-                                is_gone = true;
-                                (self.inbox)(PeerEvent::Unreachable(self.address.clone()));
-                                Err(Failure::Lost)
-                            }
-                            newer = requests.recv() => {
-                                self.link.close().await;
-                                next = newer;
-                                continue;
-                            }
-                        };
+                response = self.ask(&request) => {
+                    is_gone &= response.is_err();
+                    response
+                }
+                () = self.machine_gone(is_gone), if probes => {
+                    self.link.close().await;
+                    is_gone = true;
+                    (self.inbox)(PeerEvent::Unreachable(self.address.clone()));
+                    Err(Failure::Lost)
+                }
+                newer = requests.recv() => {
+                    self.link.close().await;
+                    next = newer;
+                    continue;
+                }
+            };
             (self.inbox)(PeerEvent::Answered(id, response));
             next = requests.recv().await;
         }

@@ -54,6 +54,18 @@ mod tests {
         assert!(std::iter::repeat_with(is_refused).take(1000).any(|is_refused| is_refused));
     }
 
+    /// Old kernels and some file systems refuse every such call.
+    #[test]
+    fn open_from_the_cache_keeps_the_mode_and_creates_nothing() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        assert!(open_cached(&file.path().with_extension("missing"), true).is_none());
+        for is_written in [false, true] {
+            let can_write =
+                open_cached(file.path(), is_written).map(|mut it| it.write(b"a").is_ok());
+            assert_ne!(can_write, Some(!is_written));
+        }
+    }
+
     #[test]
     fn host_name_is_that_of_uname() {
         let printed = std::process::Command::new("uname").arg("-n").output().unwrap().stdout;

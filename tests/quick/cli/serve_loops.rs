@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use klog::wire::api_versions::ApiVersionsRequest;
 use klog::wire::fetch::FetchRequest;
 use klog::wire::produce::ProduceRequest;
 
@@ -49,6 +50,16 @@ fn parked_fetch_ends_soon_after_its_client_has_left() {
     raw.send(12, &FetchRequest { min_bytes: 1, ..fetch("t", 0, 3_600_000) });
     raw.close_sending();
     assert!(raw.is_closed());
+}
+
+#[test]
+fn health_check_needs_no_loop() {
+    let (server, _data) = fresh();
+    let mut raw = Raw::connect(&server.address);
+    raw.call(0, &ApiVersionsRequest::default());
+    assert_eq!(loops(&server), 0);
+    raw.call(0, &ApiVersionsRequest::default());
+    assert_eq!(loops(&server), 1, "a client that stays gets one");
 }
 
 #[test]
