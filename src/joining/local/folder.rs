@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::fs::Permissions;
 use std::io::Write as _;
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
@@ -73,7 +73,7 @@ pub fn prepare(
     }
     // Port 0 has selected free ones.
     let is_other = |port: u16| {
-        let first = read_addresses(&config_file(data, 1));
+        let first = read_addresses(&config_file(data, 1), base_port);
         port > 0 && first.is_ok_and(|first| first.clients != format!("{HOST}:{port}"))
     };
     if known > 0 && base_port.is_some_and(is_other) {
@@ -89,7 +89,7 @@ pub fn prepare(
             source: error.into(),
         });
     }
-    let addresses = (1..=nodes).map(|id| read_addresses(&config_file(data, id)));
+    let addresses = (1..=nodes).map(|id| read_addresses(&config_file(data, id), base_port));
     let addresses = addresses.collect::<Result<Vec<_>, _>>()?;
     if shared.is_some() {
         write(data, &addresses, shared)?;
@@ -113,8 +113,8 @@ impl Addresses {
     }
 }
 
-/// The addresses in a node's configuration.
-fn read_addresses(file: &Path) -> Result<Addresses, LayoutError> {
+/// The addresses in a node's configuration. One without logins has no listener for brokers yet.
+fn read_addresses(file: &Path, base_port: Option<u16>) -> Result<Addresses, LayoutError> {
     let text = std::fs::read_to_string(file)
         .map_err(|source| LayoutError::Read { file: file.to_owned(), source })?;
     let entries = parse_properties(&text);
@@ -125,7 +125,11 @@ fn read_addresses(file: &Path) -> Result<Addresses, LayoutError> {
     let (Some(clients), Some(controllers)) = (listeners.first(), named(CONTROLLER)) else {
         return Err(LayoutError::NoControllerListener { file: file.to_owned() });
     };
-    let brokers = named(BROKERS).map_or_else(|| controller_address(&controllers), Ok)?;
+    let brokers = match (named(BROKERS), base_port) {
+        (Some(brokers), _) => brokers,
+        (None, Some(0)) => reserve_port()?,
+        (None, _) => controller_address(&controllers)?,
+    };
     Ok(Addresses { clients: format!("{HOST}:{}", clients.port), controllers, brokers })
 }
 
@@ -222,16 +226,22 @@ fn addresses(nodes: u16, base_port: u16) -> Result<Vec<Addresses>, LayoutError> 
         };
         return (0..nodes).map(address).collect();
     }
-    let bind = |_| TcpListener::bind((HOST, 0));
-    let free =
-        (0..nodes * 3).map(bind).collect::<Result<Vec<_>, _>>().map_err(LayoutError::Bind)?;
-    let addresses = free.iter().map(|socket| Ok(socket.local_addr()?.to_string()));
-    let addresses =
-        addresses.collect::<Result<Vec<_>, std::io::Error>>().map_err(LayoutError::Bind)?;
-    let of_node = |own: &[String]| Addresses {
-        clients: own[0].clone(),
-        controllers: own[1].clone(),
-        brokers: own[2].clone(),
+    let free = |_| {
+        let (clients, controllers) = (reserve_port()?, reserve_port()?);
+        Ok(Addresses { clients, controllers, brokers: reserve_port()? })
     };
-    Ok(addresses.chunks(3).map(of_node).collect())
+    (0..nodes).map(free).collect()
+}
+
+/// Returns an address with a free port. The side that closes a connection first keeps its port in
+/// TIME_WAIT. For that minute, the system selects it for nobody else, but a node can bind it.
+fn reserve_port() -> Result<String, LayoutError> {
+    let reserve = || {
+        let listener = TcpListener::bind((HOST, 0))?;
+        let address = listener.local_addr()?;
+        let _client = TcpStream::connect(address)?;
+        drop(listener.accept()?);
+        Ok(address.to_string())
+    };
+    reserve().map_err(LayoutError::Bind)
 }

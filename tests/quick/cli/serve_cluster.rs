@@ -1,6 +1,7 @@
 //! `klog serve` with several nodes: `--cluster`, `--join` and `--controller-listen`.
 
 use std::io::{BufRead as _, BufReader};
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Stdio};
 
@@ -63,6 +64,18 @@ fn one_command_starts_a_cluster_and_resumes_it() {
         let refused = stderr(&klog_assert(["serve"]).args(options).assert().code(1));
         assert!(refused.contains(said), "{refused}");
     }
+}
+
+#[test]
+fn cluster_ends_with_the_error_of_a_node_that_cannot_listen() {
+    let data = tempfile::tempdir().expect("a folder");
+    let (cluster, addresses) = start(data.path(), &["--base-port", "0"]);
+    stop(cluster);
+    let _taken = TcpListener::bind(&addresses[0]).expect("the port is free again");
+    let mut again = klog_assert(["serve", "-q", "--cluster", "3", "--data-dir"]);
+    let said = stderr(&again.arg(data.path()).assert().code(1));
+    assert!(said.contains(&format!("cannot listen on {}", addresses[0])), "{said}");
+    assert!(said.contains("of the cluster has not started"), "{said}");
 }
 
 #[test]

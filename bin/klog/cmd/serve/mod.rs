@@ -21,7 +21,6 @@ use klog_broker::{
 use klog_config::{BrokerConfig, Topology};
 use klog_log::partition_of;
 use klog_os::Os;
-use tokio::io::AsyncReadExt as _;
 
 pub use args::Args;
 
@@ -164,7 +163,7 @@ async fn serve(mut config: BrokerConfig, loggers: Loggers, args: &Args) -> anyho
     let dirs = config.log_dirs.clone();
     let wanted_id = config.quorum.new_cluster_id.clone();
     let joins_cluster = config.topology() != Topology::Standalone;
-    let cluster_stops = end_of_stdin(args.supervised);
+    let cluster_stops = end_of_stdin(args.supervised)?;
     tokio::pin!(cluster_stops);
     let broker = tokio::select! {
         started = Broker::start(config, Os::real(), loggers) => {
@@ -205,13 +204,22 @@ async fn serve(mut config: BrokerConfig, loggers: Loggers, args: &Args) -> anyho
     broker.shutdown().await.context(UNCLEAN)
 }
 
-/// Waits until `klog serve --cluster` closes this node's stdin, or has ended.
-async fn end_of_stdin(is_supervised: bool) {
-    if !is_supervised {
-        return std::future::pending().await;
+/// Waits until `klog serve --cluster` closes this node's stdin, or has ended. The read has its own
+/// thread: the runtime would wait for it, and keep a failed node from ending.
+fn end_of_stdin(is_supervised: bool) -> anyhow::Result<impl Future<Output = ()>> {
+    let (sender, ended) = tokio::sync::oneshot::channel();
+    if is_supervised {
+        let read = || drop(sender.send(std::io::copy(&mut std::io::stdin(), &mut std::io::sink())));
+        std::thread::Builder::new()
+            .name("stdin".into())
+            .spawn(read)
+            .context("cannot read stdin")?;
     }
-    let mut line = [0; 64];
-    while tokio::io::stdin().read(&mut line).await.is_ok_and(|count| count > 0) {}
+    Ok(async {
+        if ended.await.is_err() {
+            std::future::pending().await
+        }
+    })
 }
 
 /// Shows an operator which node runs where, and over which data.

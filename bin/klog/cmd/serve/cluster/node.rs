@@ -14,6 +14,8 @@ use crate::output::Stdout;
 
 /// The pause before a node is started again.
 const RESTART: Duration = Duration::from_secs(1);
+/// The longest wait for the log of a node that has ended. A child of the node may keep it open.
+const LAST_LINES: Duration = Duration::from_secs(5);
 
 pub enum Event {
     /// A node accepts connections for the first time.
@@ -83,9 +85,7 @@ impl Node {
         has_listened: &mut bool,
     ) -> std::io::Result<ExitStatus> {
         let mut stdin = child.stdin.take();
-        if let Some(log) = child.stderr.take() {
-            tokio::spawn(pass_log(self.id, log));
-        }
+        let log = child.stderr.take().map(|log| tokio::spawn(pass_log(self.id, log)));
         let stdout = child.stdout.take();
         let mut lines = stdout.map(|stdout| BufReader::new(stdout).lines());
         loop {
@@ -96,7 +96,12 @@ impl Node {
                 }
             };
             tokio::select! {
-                status = child.wait() => return status,
+                status = child.wait() => {
+                    if let Some(log) = log {
+                        let _ = tokio::time::timeout(LAST_LINES, log).await; // else they come later
+                    }
+                    return status;
+                }
                 line = next => match line {
                     Some(line) if line.ends_with(&format!(" {}", self.brokers)) => {}
                     Some(line) => {
