@@ -75,7 +75,7 @@ fn cluster_ends_with_the_error_of_a_node_that_cannot_listen() {
     let mut again = klog_assert(["serve", "-q", "--cluster", "3", "--data-dir"]);
     let said = stderr(&again.arg(data.path()).assert().code(1));
     assert!(said.contains(&format!("cannot listen on {}", addresses[0])), "{said}");
-    assert!(said.contains("of the cluster has not started"), "{said}");
+    assert!(said.contains("has not started") && said.contains("--base-port 0"), "{said}");
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::exit::advise;
 pub const OTHER_CLUSTER: &str = "select an empty --data-dir to join that cluster; `klog consume | klog produce` copies topics there";
 pub const CONTROLLER_PORT: &str = "--controller-listen HOST:PORT selects one";
 
-pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
+pub fn explain(error: StartError, metadata: &Path, is_supervised: bool) -> anyhow::Error {
     let is_taken = |error: &BindError| error.source.kind() == ErrorKind::AddrInUse;
     let verify = |at: &Path| {
         format!("`klog dump-segment --verify {}` shows the damage and how to repair it", quoted(at))
@@ -24,6 +24,9 @@ pub fn explain(error: StartError, metadata: &Path) -> anyhow::Error {
     let hint = match &error {
         StartError::NoBucket(_) => Some("set klog.remote.url to the value of the last start".into()),
         StartError::Bucket(_) | StartError::Threads(_) | StartError::Copy(_) => None,
+        StartError::Bind(error) if is_taken(error) && is_supervised => {
+            Some("stop the program on that port, or use a new --data-dir with --base-port 0".into())
+        }
         StartError::Bind(error) if is_taken(error) => {
             Some("--listen 127.0.0.1:0 selects a free port".into())
         }

@@ -167,7 +167,7 @@ async fn serve(mut config: BrokerConfig, loggers: Loggers, args: &Args) -> anyho
     tokio::pin!(cluster_stops);
     let broker = tokio::select! {
         started = Broker::start(config, Os::real(), loggers) => {
-            started.map_err(|error| hints::explain(error, &metadata))?
+            started.map_err(|error| hints::explain(error, &metadata, args.supervised))?
         }
         // The controllers may not be there for hours.
         signal = signals.wait(), if joins_cluster => {
@@ -191,7 +191,7 @@ async fn serve(mut config: BrokerConfig, loggers: Loggers, args: &Args) -> anyho
         error = broker.expelled() => {
             // A hand-over would let the next controller of this branch serve. The log has any failure.
             let _ = broker.shutdown_with_cluster().await;
-            return Err(hints::explain(error, &metadata));
+            return Err(hints::explain(error, &metadata, args.supervised));
         }
         () = broker.disks_failed() => {
             tracing::error!("stopping: every log directory has failed");
