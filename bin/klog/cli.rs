@@ -137,10 +137,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Man(args) => man::run(&args),
         Command::Completions(args) => completions::run(&args),
     };
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => exit::report(&error),
-    }
+    exit::conclude(result)
 }
 
 /// Finds the command for `topics create`, `topics-create` or `klog-topics-create`; klog itself for

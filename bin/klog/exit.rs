@@ -139,6 +139,16 @@ fn kind_of(error: &anyhow::Error) -> Kind {
     }
 }
 
+/// Prints a command's error and then its omissions, and returns the exit code.
+pub fn conclude(result: anyhow::Result<()>) -> ExitCode {
+    let code = result.map_or_else(|error| report(&error), |()| ExitCode::SUCCESS);
+    let omissions = crate::omissions::take();
+    for omission in &omissions {
+        message(styled(&lines(omission)));
+    }
+    if code == ExitCode::SUCCESS && !omissions.is_empty() { Kind::Failed.into() } else { code }
+}
+
 /// Prints a command's error to stderr, and returns the exit code.
 pub fn report(error: &anyhow::Error) -> ExitCode {
     let kind = kind_of(error);

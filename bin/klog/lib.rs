@@ -2,7 +2,8 @@
 //! indicatif and anyhow.
 //!
 //! [`cli`] declares the commands, and [`cmd`] runs them. [`values`] parses the values of options,
-//! [`output`] prints, [`exit`] turns errors into messages and exit codes, and [`connect`] connects a client.
+//! [`output`] prints, [`exit`] turns errors and [`omissions`] into messages and exit codes, and
+//! [`connect`] connects a client.
 
 mod admin_args;
 mod bucket;
@@ -17,6 +18,7 @@ mod help;
 mod logging;
 mod moves;
 mod named_configs;
+mod omissions;
 mod other_tools;
 mod output;
 mod producer_args;
