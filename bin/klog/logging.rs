@@ -52,6 +52,12 @@ pub struct LogArgs {
 }
 
 impl LogArgs {
+    /// These options, for a command whose -h has no room for them.
+    pub fn for_long_help_only() -> Vec<clap::Arg> {
+        let command = LogArgs::augment_args(clap::Command::new("klog"));
+        command.get_arguments().map(|arg| arg.clone().hide_short_help(true)).collect()
+    }
+
     /// The length of one of these options that begins with `word`: 2 words if its value follows, else 1.
     /// `None` for any other word.
     pub fn words_of_option(word: &str) -> Option<usize> {

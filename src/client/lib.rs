@@ -68,7 +68,7 @@ pub use config::{
     Isolation, OffsetReset, ProducerConfig, PropertyError, Role, parse_bootstrap_servers,
     parse_properties, shared_properties,
 };
-pub use consumer::{Consumer, Watermarks};
+pub use consumer::{Consumer, PositionReset, Watermarks};
 #[allow(deprecated)]
 pub use deprecated::{Choice, Ends, Polled, Routed, Share};
 pub use error::{

@@ -15,7 +15,7 @@ pub use klog_base::{count, size};
 pub use outcome::{Failures, Outcome};
 pub use partitions::{Partitions, by_topic, in_short};
 pub use progress::Progress;
-pub use rows::{Row, Rows, aligned, is_narrow, items, or_dash, set_wide, table, together};
+pub use rows::{Row, Rows, aligned, is_narrow, items, or_dash, set_wide, table_pieces, together};
 pub use stderr::{LogWriter, close as close_stderr, message, note, set_quiet};
 pub use stdout::Stdout;
 
@@ -26,7 +26,7 @@ pub enum RecordFormat {
     Plain,
     /// One JSON object per line, with all fields
     Json,
-    /// Columns, printed at the end
+    /// Columns that fit the terminal
     Table,
 }
 

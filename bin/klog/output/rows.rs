@@ -200,9 +200,10 @@ pub fn or_dash<T: ToString>(value: &Option<T>) -> String {
     value.as_ref().map_or("-".to_owned(), T::to_string)
 }
 
-/// A table of records for stdout.
-pub fn table(header: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
-    aligned(header, &[], &[], rows.map(|cells| (cells, false)))
+/// A table of records for stdout, in pieces: the heading, and then each row.
+pub fn table_pieces(header: &[&str], rows: impl Iterator<Item = Vec<String>>) -> Vec<String> {
+    let layout = Layout { header, numbers: &[], text: RECORD_TEXT, wide: &[] };
+    layout.render_each(screen(), rows.map(|cells| (cells, false)))
 }
 
 /// A table of records for stdout, with aligned numbers; the others are as in [`Row`].

@@ -60,6 +60,15 @@ impl Layout<'_> {
         screen: Screen,
         rows: impl Iterator<Item = (Vec<String>, bool)>,
     ) -> String {
+        self.render_each(screen, rows).concat()
+    }
+
+    /// The table in pieces: the heading, and then each row.
+    pub fn render_each(
+        &self,
+        screen: Screen,
+        rows: impl Iterator<Item = (Vec<String>, bool)>,
+    ) -> Vec<String> {
         let (cells, bad): (Vec<Vec<String>>, Vec<bool>) = rows.unzip();
         let mut table = Table { columns: self.columns(&cells), bad };
         let mut text = String::new();
@@ -72,8 +81,12 @@ impl Layout<'_> {
             }
             table.set_widths(width, !screen.wide);
         }
-        table.write(&mut text, screen);
-        text
+        let mut pieces = table.pieces(screen);
+        match pieces.first_mut() {
+            Some(heading) => heading.insert_str(0, &text),
+            None => pieces.push(text),
+        }
+        pieces
     }
 
     /// Whether the table fits without broken names.
@@ -232,9 +245,10 @@ impl<'a> Table<'a> {
         }
     }
 
-    fn write(&self, out: &mut String, screen: Screen) {
+    fn pieces(&self, screen: Screen) -> Vec<String> {
+        let mut pieces = Vec::new();
         if self.columns.is_empty() {
-            return;
+            return pieces;
         }
         let on_terminal = screen.width.is_some();
         let name = |column: &Column<'_>| {
@@ -271,11 +285,14 @@ impl<'a> Table<'a> {
         let mut lines = table.lines();
         for (row, style) in rows.iter().zip(iter::once(header).chain(styles)) {
             let style = if screen.coloured { style } else { Style::new() };
+            let mut out = String::new();
             for line in lines.by_ref().take(height_of(row)) {
                 let line = line.trim_end().replace(NO_BREAK_SPACE, " ");
                 out.push_str(&format!("{style}{line}{style:#}\n"));
             }
+            pieces.push(out);
         }
+        pieces
     }
 
     /// The lines of each cell of a row.

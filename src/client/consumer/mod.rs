@@ -24,7 +24,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-pub use partition_state::Watermarks;
+pub use partition_state::{PositionReset, Watermarks};
 pub(super) use subscription_state::InitialPosition;
 
 use self::fetch_plan::FetchPlan;
@@ -213,6 +213,17 @@ impl Consumer {
         let state = self.shared.state.lock();
         let part = state.partitions.get(&TopicPartition::new(topic, partition)?)?;
         part.position.filter(|_| part.is_position_confirmed)
+    }
+
+    /// The positions that `auto.offset.reset` has moved since the last call, one for each
+    /// partition. After a jump forwards, the consumer has skipped the records in between.
+    pub fn take_resets(&self) -> Vec<PositionReset> {
+        let resets = std::mem::take(&mut self.shared.state.lock().resets);
+        let reset = |(key, (from, to)): (TopicPartition, (i64, i64))| {
+            let (topic, partition) = key.into_parts();
+            PositionReset { topic, partition, from, to }
+        };
+        resets.into_iter().map(reset).collect()
     }
 
     /// The partition's start and end offsets as of the last fetch; `None` before the first.

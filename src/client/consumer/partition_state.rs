@@ -10,7 +10,7 @@ use super::super::decode::CompletedFetch;
 use super::super::error::ConsumeError;
 use super::super::outage::OutageReporter;
 use super::super::record::{ConsumedRecord, StartAt};
-use klog_base::{TopicId, TopicPartition};
+use klog_base::{TopicId, TopicName, TopicPartition};
 
 /// The next request that a partition needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +48,8 @@ pub(super) struct PartitionState {
     pub(super) preferred_replica: Option<(i32, Instant)>,
     /// The position that was outside the log, until the new position is found.
     pub(super) lost: Option<i64>,
+    /// The position before `auto.offset.reset` was applied, until the new position is found.
+    pub(super) reset_from: Option<i64>,
     /// The leader epoch for which the position was last validated.
     pub(super) leader_epoch: i32,
     pub(super) topic_id: TopicId,
@@ -73,6 +75,21 @@ pub struct Watermarks {
     pub last_stable: i64,
 }
 
+/// A jump of a position by `auto.offset.reset`: the log has lost the offset, or the topic was
+/// recreated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PositionReset {
+    /// The topic.
+    pub topic: TopicName,
+    /// The partition.
+    pub partition: i32,
+    /// The offset that the consumer was to read next.
+    pub from: i64,
+    /// The offset at which the consumer continues.
+    pub to: i64,
+}
+
 impl PartitionState {
     pub(super) fn new(start: StartAt, generation: u64) -> PartitionState {
         let offset = match start {
@@ -91,6 +108,7 @@ impl PartitionState {
             leader: None,
             preferred_replica: None,
             lost: None,
+            reset_from: None,
             leader_epoch: -1,
             topic_id: TopicId::ZERO,
             paused: false,
@@ -210,6 +228,7 @@ impl PartitionState {
             "position reset"
         );
         self.fetch_state = FetchState::AwaitReset(start);
+        self.reset_from = self.position;
         None
     }
 }

@@ -1,6 +1,6 @@
 //! A consumer's partitions and their positions. Pure: receives the results of requests.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
@@ -27,6 +27,8 @@ pub(super) const RETRY: Duration = Duration::from_millis(100);
 pub(super) struct SubscriptionState {
     pub(super) partitions: Assignment,
     pub(super) errors: VecDeque<ConsumeError>,
+    /// For each partition whose position was reset: the first old position, and the last new one.
+    pub(super) resets: BTreeMap<TopicPartition, (i64, i64)>,
     /// Bytes fetched and not yet read.
     pub(super) buffered: usize,
     /// Whether partitions of deleted topics are removed, as for a pattern subscription. Otherwise
@@ -357,6 +359,9 @@ impl SubscriptionState {
             part.lookup_pending = false;
             part.fetch_state = FetchState::Fetching;
             part.lost = None;
+            if let Some(from) = part.reset_from.take() {
+                self.resets.entry(key.clone()).or_insert((from, offset)).1 = offset;
+            }
             part.is_position_confirmed = true;
             (part.position, part.fetch_from) = (Some(offset), offset);
             part.retry_at = None;

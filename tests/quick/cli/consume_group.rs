@@ -6,8 +6,10 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
+use harness::process::Running;
 use harness::server::{Server, stderr};
 use harness::signal::{self, Signal};
+use harness::wait::PATIENCE;
 
 /// A broker with topic `t`, its records spread evenly. New groups do not wait for further members.
 fn server(partitions: usize, records: usize) -> (Server, TempDir) {
@@ -181,37 +183,27 @@ fn records_of_a_killed_member_are_read_again() {
 fn members_share_partitions_with_every_assignor() {
     for assignor in ["range", "roundrobin", "sticky", "cooperative-sticky"] {
         let (server, _data) = server(4, 0);
-        let options = ["--assignor", assignor];
-        let (mut one, mut from_one) = member(&server, &options);
-        let (mut two, mut from_two) = member(&server, &options);
+        let line = format!("consume t -g g -X heartbeat.interval.ms=100 --assignor {assignor}");
+        let members = [(); 2].map(|()| Running::start(&mut server.process(line.split(' ')), b""));
         // Produces records until both members have read some.
-        let (mut seen, mut written) = ([false, false], 0);
-        while seen != [true, true] {
+        let mut written = 0;
+        while members.iter().any(|member| member.lines().is_empty()) {
             write(&server, written..written + 4);
             written += 4;
-            for (at, from) in [&mut from_one, &mut from_two].into_iter().enumerate() {
-                seen[at] |= has_input(from);
-            }
         }
-        for child in [&mut one, &mut two] {
-            signal::send(child, Signal::TERM);
-            assert_eq!(child.wait().expect("it ends").code(), Some(143), "{assignor}");
+        for member in &members {
+            member.signal(Signal::TERM);
         }
+        let ended = members.map(|member| member.finish(PATIENCE));
         // The next member reads only the records that came too late for these two.
         let mut read = read(&server, &["-e", "--assignor", assignor]);
-        for from in [from_one, from_two] {
-            read.extend(from.lines().map(|line| line.unwrap().parse::<usize>().unwrap()));
+        for member in ended {
+            let lines = String::from_utf8(member.stdout).unwrap();
+            read.extend(lines.lines().map(|line| line.parse::<usize>().unwrap()));
         }
         read.sort_unstable();
         assert_eq!(read, numbers(0..written), "{assignor}");
     }
-}
-
-/// Whether a read would return data at once.
-fn has_input(from: &BufReader<ChildStdout>) -> bool {
-    let mut fds = [rustix::event::PollFd::new(from.get_ref(), rustix::event::PollFlags::IN)];
-    let now = rustix::event::Timespec { tv_sec: 0, tv_nsec: 0 };
-    rustix::event::poll(&mut fds, Some(&now)).expect("a pipe can be polled") > 0
 }
 
 #[test]

@@ -2,22 +2,26 @@
 
 mod args;
 mod filter;
-mod group_reader;
 mod job;
+mod ledger;
+mod losses;
+mod member;
 mod open_ranges;
 mod outlet;
-mod partition_reader;
 mod print;
 mod range;
+mod reader;
 mod share_group;
 mod share_member;
 mod share_reader;
+mod table;
+mod tail;
 mod topics;
 mod worker;
 
 use std::time::Duration;
 
-use klog_client::{Client, ClientConfig, ConsumerConfig, Role};
+use klog_client::{ClientConfig, ConsumerConfig, Role};
 use klog_registry::client::RegistryClient;
 
 use crate::connect::{self, Properties};
@@ -32,10 +36,11 @@ use klog_text::Plain;
 pub use args::Args;
 use args::{Commit, IsolationName, Reset};
 use filter::Filter;
-use group_reader::GroupReader;
-use partition_reader::PartitionReader;
-use print::{Printer, Style};
+use outlet::Proof;
+use print::{Choice, Printer, Style};
+use reader::Reader;
 use share_reader::ShareReader;
+use topics::Planner;
 
 /// How soon klog finds new partitions and new topics that match a pattern.
 const METADATA_MAX_AGE: Duration = Duration::from_secs(5);
@@ -46,7 +51,11 @@ const MAX_POLL_RECORDS: usize = 20_000;
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     logging::start(log);
     let shown = logging::wants_progress(log);
-    klog_client::runtime()?.block_on(consume(args, shown))
+    let runtime = klog_client::runtime()?;
+    let ended = runtime.block_on(consume(args, shown));
+    // A task may be stuck in a message, if stderr is the same full pipe as stdout.
+    runtime.shutdown_background();
+    ended
 }
 
 async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
@@ -54,55 +63,48 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
     let (client_config, config, registry) = settings(&mut args)?;
     // Usage errors come before the search for a broker.
     args.check_topics()?;
-    let mut printer = tokio::select! {
-        printer = printer(&args, registry) => printer?,
-        kind = signals.wait() => return Err(Ended::Signal(kind).into()),
-    };
-    let reader = tokio::select! {
-        reader = Reader::start(&args, client_config, config) => reader?,
-        kind = signals.wait() => return Err(Ended::Signal(kind).into()),
-    };
-    match reader {
-        Reader::Share(reader) => reader.run(&mut printer, &signals).await?,
-        Reader::Partitions(mut reader) => {
-            let ended = reader.print_all(&mut printer, &mut signals).await;
-            printer.finish()?;
-            ended?;
-        }
-        Reader::Group(mut reader) => {
-            let ended = reader.print_all(&mut printer, &mut signals, shown).await;
-            let left = reader.leave(&mut printer, ended.is_err()).await;
-            ended.and(left)?;
-        }
-    }
-    signals.check()?;
-    printer.verdict()
-}
-
-/// Reads records, with or without a group.
-enum Reader {
-    /// Reads the partitions that the arguments name.
-    Partitions(PartitionReader),
-    /// Reads the partitions that a group assigns.
-    Group(Box<GroupReader>),
-    /// Takes the records that a share group gives it.
-    Share(Box<ShareReader>),
-}
-
-impl Reader {
-    async fn start(
-        args: &Args,
-        client: ClientConfig,
-        config: ConsumerConfig,
-    ) -> anyhow::Result<Reader> {
-        let client: Client = connect::connect(client, args.client.patience()).await?;
-        Ok(match &config.group.id {
+    let starting = async {
+        let printer = printer(&args, proof(&args, &config), registry).await?;
+        let client = connect::connect(client_config, args.client.patience()).await?;
+        let reader = match &config.group.id {
             Some(group) if args.share => {
-                Reader::Share(Box::new(ShareReader::start(args, &client, group).await?))
+                AnyReader::Queue(Box::new(ShareReader::start(&args, &client, group).await?))
             }
-            None => Reader::Partitions(PartitionReader::start(args, &client, config).await?),
-            Some(_) => Reader::Group(Box::new(GroupReader::start(args, &client, config).await?)),
-        })
+            _ => {
+                let planner = Planner::new(&args, client, config);
+                AnyReader::Log(Box::new(Reader::start(planner, shown).await?))
+            }
+        };
+        anyhow::Ok((printer, reader))
+    };
+    let (mut printer, reader) = tokio::select! {
+        started = starting => started?,
+        kind = signals.wait() => return Err(Ended::Signal(kind).into()),
+    };
+    let ended = match reader {
+        AnyReader::Log(reader) => reader.run(&mut printer, &mut signals).await,
+        AnyReader::Queue(reader) => reader.run(&mut printer, &signals).await,
+    };
+    printer.report_omissions();
+    // Ctrl-C also ends the reader of a pipe.
+    reader::first_failure(ended, signals.check().map_err(Into::into))
+}
+
+enum AnyReader {
+    Log(Box<Reader>),
+    Queue(Box<ShareReader>),
+}
+
+/// A run that commits or accepts records must know that they are read.
+fn proof(args: &Args, config: &ConsumerConfig) -> Proof {
+    let commits = config.group.auto_commit.is_some()
+        || matches!(args.commit, Some(Commit::Sync | Commit::Async));
+    if config.group.id.is_none() || !(args.share || commits) {
+        Proof::Written
+    } else if args.is_bounded() || args.max_messages.is_some() || args.idle.is_some() {
+        Proof::ReadUnlessAwaited
+    } else {
+        Proof::Read
     }
 }
 
@@ -142,7 +144,7 @@ fn settings(
         config.group.assignors = vec![assignor.into()];
         config.group.remote_assignor = Some(assignor.remote_name().into());
     }
-    // klog stores the offset of a record only after printing the record.
+    // klog stores the offset of a record only after the reader of stdout has taken it.
     config.group.auto_store = false;
     match args.commit {
         Some(Commit::Auto) if config.group.auto_commit.is_none() => {
@@ -151,12 +153,28 @@ fn settings(
         None | Some(Commit::Auto) => {}
         Some(Commit::Sync | Commit::Async | Commit::None) => config.group.auto_commit = None,
     }
+    let is_typed =
+        args.group.is_some() || args.client.properties.iter().any(|(name, _)| name == "group.id");
+    if args.tail.is_some() && !is_typed {
+        config.group.id = None;
+    }
     args.check_group(config.group.id.is_some())?;
+    if let Some(group) = config.group.id.as_ref().filter(|_| !is_typed)
+        && proof(args, &config) != Proof::Written
+    {
+        tracing::warn!(
+            "consuming as group {group}, which the properties file names; --commit none leaves its offsets alone"
+        );
+    }
     let registry = args.schemas.is_on().then(|| args.registry.client(&args.client, &properties));
     Ok((client, config, registry.transpose()?.flatten()))
 }
 
-async fn printer(args: &Args, registry: Option<RegistryClient>) -> anyhow::Result<Printer> {
+async fn printer(
+    args: &Args,
+    proof: Proof,
+    registry: Option<RegistryClient>,
+) -> anyhow::Result<Printer> {
     let compile = |option: &str, code: &String| {
         Query::compile(code)
             .map_err(|fault| usage(format!("{option} is not a jq expression: {fault}")))
@@ -176,7 +194,7 @@ async fn printer(args: &Args, registry: Option<RegistryClient>) -> anyhow::Resul
             return Err(usage("-K cannot be used with --format json: the JSON has a `key` field"));
         }
         (None, RecordFormat::Json) => Style::Json,
-        (None, RecordFormat::Table) => Style::Table(Vec::new()),
+        (None, RecordFormat::Table) => Style::Table(table::Table::default()),
         (None, RecordFormat::Plain) => Style::Plain(Plain {
             key_separator: args.key_separator.clone(),
             null_marker: null,
@@ -193,5 +211,6 @@ async fn printer(args: &Args, registry: Option<RegistryClient>) -> anyhow::Resul
         true => Some(Decoder::new(&args.schemas, registry).await?),
         false => None,
     };
-    Ok(Printer::new(style, (filter, condition), decoder, args.max_messages))
+    let choice = Choice { filter, condition, max_records: args.max_messages };
+    Printer::new(style, choice, decoder, proof)
 }

@@ -1,21 +1,22 @@
-//! Prints records in the requested style, and counts them.
+//! Turns batches of records into text in the requested style, and counts them.
 
 use std::io::IsTerminal as _;
+use std::sync::Arc;
 
-use klog_base::shortened;
+use anyhow::anyhow;
+use klog_base::{escape_for_terminal, escape_json, is_inert, printable, shortened};
 use klog_client::ConsumedRecord;
-use klog_record::TimestampType;
-
-use super::filter::Filter;
-use crate::exit::advise;
-use crate::output::{Stdout, count, is_narrow, local_time, message, note, table};
-use crate::schemas::{Decoder, is_framed};
-use klog_base::{escape_for_terminal, is_inert, printable};
 use klog_query::{Query, QueryInput};
+use klog_record::TimestampType;
 use klog_text::{Plain, RecordView, Template, write_json};
 
-/// klog prints a table after this many rows, so that endless reading needs little memory.
-const TABLE_ROWS: usize = 1000;
+use super::filter::Filter;
+use super::outlet::{Outlet, Proof, Text};
+use super::table::{self, Table};
+use crate::exit::advise;
+use crate::omissions;
+use crate::output::{count, message, note};
+use crate::schemas::{Decoder, is_framed};
 
 /// The output format.
 pub enum Style {
@@ -25,79 +26,85 @@ pub enum Style {
     Json,
     /// A template, and the text to print for null.
     Template(Template, bytes::Bytes),
-    /// A table with the rows so far.
-    Table(Vec<Vec<String>>),
+    Table(Table),
     /// The results of an expression. `raw` prints strings without quotes.
-    Selection { query: Query, raw: bool, delimiter: bytes::Bytes },
+    Selection {
+        query: Query,
+        raw: bool,
+        delimiter: bytes::Bytes,
+    },
 }
 
-/// Writes records to stdout.
+/// The records to print.
+pub struct Choice {
+    pub filter: Filter,
+    pub condition: Option<Query>,
+    pub max_records: Option<u64>,
+}
+
 pub struct Printer {
+    pub outlet: Outlet,
     style: Style,
     filter: Filter,
     condition: Option<Query>,
     decoder: Option<Decoder>,
+    /// Whether a group consumes the records, so that a record that fails would be lost.
+    is_consuming: bool,
+    is_terminal: bool,
     /// Whether a person has yet to hear of --decode.
     owes_hint: bool,
     /// The input of the expressions.
     scratch: Vec<u8>,
+    /// The rows of a table, each with its index in the batch.
+    rows: Vec<(usize, table::Row)>,
+    /// The size of the last batch.
+    capacity: usize,
     failed_queries: u64,
     left: u64,
-    out: Stdout,
-    /// Whether records with controls are escaped. Other lines keep the colours of a template.
-    escapes_lines: bool,
 }
 
 impl Printer {
-    /// Prints `max_records` records at most.
+    /// # Errors
+    /// If the outlet cannot start.
     pub fn new(
         style: Style,
-        (filter, condition): (Filter, Option<Query>),
+        choice: Choice,
         decoder: Option<Decoder>,
-        max_records: Option<u64>,
-    ) -> Printer {
-        Printer {
-            owes_hint: decoder.is_none() && std::io::stdout().is_terminal(),
-            left: max_records.unwrap_or(u64::MAX),
-            out: match &style {
-                Style::Json => Stdout::json(),
-                Style::Selection { raw: false, delimiter, .. } if is_inert(delimiter) => {
-                    Stdout::json()
-                }
-                Style::Selection { .. } => Stdout::raw(),
-                Style::Plain(_) | Style::Template(..) | Style::Table(_) => Stdout::new(),
-            },
-            escapes_lines: matches!(style, Style::Plain(_) | Style::Template(..))
-                && std::io::stdout().is_terminal(),
-            scratch: Vec::new(),
-            failed_queries: 0,
+        proof: Proof,
+    ) -> anyhow::Result<Printer> {
+        let is_terminal = std::io::stdout().is_terminal();
+        Ok(Printer {
+            outlet: Outlet::open(proof)?,
             style,
-            filter,
-            condition,
+            filter: choice.filter,
+            condition: choice.condition,
+            is_consuming: proof != Proof::Written,
+            is_terminal,
+            owes_hint: decoder.is_none() && is_terminal,
             decoder,
-        }
+            scratch: Vec::new(),
+            rows: Vec::new(),
+            capacity: 0,
+            failed_queries: 0,
+            left: choice.max_records.unwrap_or(u64::MAX),
+        })
     }
 
     /// Fetches the schemas of records. Must precede [`Self::print`].
-    pub async fn prepare<'a>(&mut self, records: impl IntoIterator<Item = &'a ConsumedRecord>) {
-        let Some(decoder) = &mut self.decoder else { return };
+    ///
+    /// # Errors
+    /// If the registry has failed, and a group would not get the undecoded records again.
+    pub async fn prepare<'a>(
+        &mut self,
+        records: impl IntoIterator<Item = &'a ConsumedRecord>,
+    ) -> anyhow::Result<()> {
+        let Some(decoder) = &mut self.decoder else { return Ok(()) };
         for record in records {
             decoder.fetch(&view(record)).await;
         }
-    }
-
-    /// Follows [`Self::prepare`] in a group, which would not get undecoded records again.
-    ///
-    /// # Errors
-    /// If the registry has failed.
-    pub fn check_registry(&self) -> anyhow::Result<()> {
-        let Some(cause) = self.decoder.as_ref().and_then(Decoder::outage) else { return Ok(()) };
-        let error = anyhow::anyhow!("cannot decode the next records: {cause}");
+        let Some(cause) = decoder.outage().filter(|_| self.is_consuming) else { return Ok(()) };
+        let error = anyhow!("cannot decode the next records: {cause}");
         Err(advise(error, "the group has not consumed them; the same command continues there"))
-    }
-
-    pub fn prints_tables(&self) -> bool {
-        matches!(self.style, Style::Table(_))
     }
 
     /// Whether the printer has reached `max_records`.
@@ -105,14 +112,37 @@ impl Printer {
         self.left == 0
     }
 
-    /// Prints one record if it matches the filter.
-    ///
-    /// # Errors
-    /// If stdout cannot be written.
-    pub fn print(&mut self, record: &RecordView<'_>) -> anyhow::Result<()> {
-        if self.left == 0 {
-            return Ok(());
+    /// The text of a batch, for the outlet. It ends early once the printer is full, or with an
+    /// error before a record that a group must not consume.
+    pub fn print(
+        &mut self,
+        records: &mut dyn Iterator<Item = &ConsumedRecord>,
+    ) -> (Arc<Text>, anyhow::Result<()>) {
+        let mut text = Text::default();
+        let mut result = Ok(());
+        while !self.is_full()
+            && let Some(record) = records.next()
+        {
+            if text.ends.is_empty() {
+                text.bytes.reserve(self.capacity);
+            }
+            let start = text.bytes.len();
+            if let Err(cause) = self.append(&view(record), &mut text) {
+                text.bytes.truncate(start);
+                result = self.on_failed_query(record, &cause);
+                if result.is_err() {
+                    break;
+                }
+            }
+            text.ends.push(text.bytes.len());
         }
+        self.write_rows(&mut text);
+        self.capacity = text.bytes.len();
+        (Arc::new(text), result)
+    }
+
+    /// Appends a record if it is chosen. Fails with the message of an expression.
+    fn append(&mut self, record: &RecordView<'_>, text: &mut Text) -> Result<(), String> {
         if self.owes_hint && is_framed(record) {
             self.owes_hint = false;
             note("hint: these records name a schema; --decode prints them as JSON");
@@ -122,94 +152,101 @@ impl Printer {
         if !self.filter.matches(record) {
             return Ok(());
         }
-        if self.condition.is_some() || matches!(self.style, Style::Selection { .. }) {
-            let run = |input: QueryInput| {
-                let holds = self.condition.as_ref().map_or(Ok(true), |it| it.holds(&input))?;
-                if let (true, Style::Selection { query, raw, delimiter }) = (holds, &self.style) {
-                    query.write(&input, *raw, delimiter, self.out.buffer())?;
-                }
-                Ok(holds)
-            };
-            match QueryInput::of(record, decoded, &mut self.scratch).and_then(run) {
-                Ok(true) => {}
-                Ok(false) => return Ok(()),
-                Err(cause) => {
-                    let (RecordView { topic, partition, offset, .. }, cause) =
-                        (record, shortened(&cause, 300));
-                    let text = format!(
-                        "klog: the expression fails at {topic}[{partition}]@{offset}: {cause}"
-                    );
-                    message(printable(text.as_bytes()));
-                    self.failed_queries += 1;
-                    return Ok(());
-                }
-            }
-        }
-        self.left -= 1;
-        let start = self.out.buffer().len();
-        match &mut self.style {
-            Style::Plain(plain) => plain.write(self.out.buffer(), record),
-            Style::Template(template, null) => template.write(self.out.buffer(), record, null),
-            Style::Selection { .. } => {}
-            Style::Json => {
-                write_json(self.out.buffer(), record, decoded);
-                self.out.buffer().push(b'\n');
-            }
-            Style::Table(rows) => {
-                rows.push(cells(record));
-                if rows.len() >= TABLE_ROWS {
-                    return self.finish();
-                }
-            }
-        }
-        if self.escapes_lines && has_controls(record) {
-            escape_for_terminal(self.out.buffer(), start);
-        }
-        self.out.spill()
-    }
-
-    /// # Errors
-    /// If a record was not decoded, or an expression failed for it.
-    pub fn verdict(&self) -> anyhow::Result<()> {
-        self.decoder.as_ref().map_or(Ok(()), Decoder::finish)?;
-        if self.failed_queries == 0 {
+        let mut input = None;
+        if let Some(condition) = &self.condition
+            && !condition.holds(input.insert(QueryInput::of(
+                record,
+                decoded,
+                &mut self.scratch,
+            )?))?
+        {
             return Ok(());
         }
-        let error =
-            anyhow::anyhow!("the expression failed for {}", count(self.failed_queries, "record"));
-        Err(match self.decoder {
-            Some(_) => advise(error, "(EXPR)? skips such records silently"),
-            None => {
-                advise(error, "records with a schema need --decode; (EXPR)? skips records silently")
+        let out = &mut text.bytes;
+        let start = out.len();
+        match &self.style {
+            Style::Plain(plain) => plain.write(out, record),
+            Style::Template(template, null) => template.write(out, record, null),
+            Style::Json => {
+                write_json(out, record, decoded);
+                out.push(b'\n');
             }
-        })
-    }
-
-    /// Whether [`Self::flush`] leaves rows of a table unprinted.
-    pub fn has_unprinted_rows(&self) -> bool {
-        matches!(&self.style, Style::Table(rows) if !rows.is_empty())
-    }
-
-    /// Writes buffered output, except for an incomplete table.
-    ///
-    /// # Errors
-    /// If stdout cannot be written.
-    pub fn flush(&mut self) -> anyhow::Result<()> {
-        self.out.flush()
-    }
-
-    /// Writes all buffered output.
-    ///
-    /// # Errors
-    /// If stdout cannot be written.
-    pub fn finish(&mut self) -> anyhow::Result<()> {
-        if let Style::Table(rows) = &mut self.style
-            && !rows.is_empty()
-        {
-            let text = render(std::mem::take(rows), is_narrow());
-            self.out.buffer().extend_from_slice(text.as_bytes());
+            Style::Table(_) => self.rows.push((text.ends.len(), table::cells(record))),
+            Style::Selection { query, raw, delimiter } => {
+                let parse = || QueryInput::of(record, decoded, &mut self.scratch);
+                query.write(&input.map_or_else(parse, Ok)?, *raw, delimiter, out)?;
+            }
         }
-        self.out.flush()
+        // A terminal gets controls escaped. Lines without any keep the colours of a template.
+        match &self.style {
+            Style::Json => escape_json(out, start),
+            Style::Selection { raw: false, delimiter, .. } if is_inert(delimiter) => {
+                escape_json(out, start);
+            }
+            Style::Selection { .. } if self.is_terminal => escape_for_terminal(out, start),
+            _ if self.is_terminal && has_controls(record) => escape_for_terminal(out, start),
+            _ => {}
+        }
+        self.left -= 1;
+        Ok(())
+    }
+
+    /// Gives the records of a table their text.
+    fn write_rows(&mut self, text: &mut Text) {
+        let Style::Table(table) = &mut self.style else { return };
+        let mut rows = std::mem::take(&mut self.rows).into_iter().peekable();
+        while rows.peek().is_some() {
+            let (indexes, cells): (Vec<_>, _) = rows.by_ref().take(table::ROWS_AT_ONCE).unzip();
+            let (heading, lines) = table.add(cells);
+            match heading.map(String::into_bytes) {
+                // Alone, so that a reader of the heading takes no record with it.
+                Some(bytes) if text.bytes.is_empty() => {
+                    self.outlet.send_all(&Arc::new(Text { ends: vec![bytes.len()], bytes }));
+                }
+                heading => text.bytes.extend(heading.unwrap_or_default()),
+            }
+            for (index, line) in indexes.into_iter().zip(lines) {
+                text.bytes.extend_from_slice(line.as_bytes());
+                text.ends[index] = text.bytes.len();
+            }
+        }
+        // A record without a row ends where the one before it does.
+        for index in 1..text.ends.len() {
+            text.ends[index] = text.ends[index].max(text.ends[index - 1]);
+        }
+    }
+
+    fn on_failed_query(&mut self, record: &ConsumedRecord, cause: &str) -> anyhow::Result<()> {
+        let ConsumedRecord { topic, partition, offset, .. } = record;
+        let cause = printable(shortened(cause, 300).as_bytes());
+        let failure = format!("the expression fails at {topic}[{partition}]@{offset}: {cause}");
+        if self.is_consuming {
+            let hint = format!("the group continues at this record; {}", self.query_hint());
+            return Err(advise(anyhow!(failure), hint));
+        }
+        message(format!("klog: {failure}"));
+        self.failed_queries += 1;
+        Ok(())
+    }
+
+    fn query_hint(&self) -> &'static str {
+        match self.decoder {
+            Some(_) => "(EXPR)? skips such records silently",
+            None => "records with a schema need --decode; (EXPR)? skips records silently",
+        }
+    }
+
+    /// Adds the records that were not decoded, or for which an expression failed, to the command's
+    /// omissions.
+    pub fn report_omissions(&self) {
+        if let Some(Err(undecoded)) = self.decoder.as_ref().map(Decoder::finish) {
+            omissions::add(undecoded);
+        }
+        if self.failed_queries > 0 {
+            let error =
+                anyhow!("the expression failed for {}", count(self.failed_queries, "record"));
+            omissions::add(advise(error, self.query_hint()));
+        }
     }
 }
 
@@ -218,48 +255,8 @@ fn has_controls(record: &RecordView<'_>) -> bool {
     !headers.chain([record.key, record.value]).flatten().all(is_inert)
 }
 
-const HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
-
-/// Makes a table. A narrow terminal needs its room for the values, so the table leaves out the name
-/// of a single topic, and keys and headers that no record has.
-fn render(mut rows: Vec<Vec<String>>, is_narrow: bool) -> String {
-    let mut shown = [true; HEADER.len()];
-    if is_narrow {
-        let topic = |row: &[String]| Some(row.first()?.split_once('[')?.0.to_owned());
-        if rows.windows(2).all(|pair| topic(&pair[0]) == topic(&pair[1])) {
-            for row in &mut rows {
-                let number = row[0].split_once('[').and_then(|(_, rest)| rest.strip_suffix(']'));
-                row[0] = number.unwrap_or_default().to_owned();
-            }
-        }
-        for (at, name) in HEADER.iter().enumerate() {
-            let is_empty = || rows.iter().all(|row| matches!(row[at].as_str(), "" | "-"));
-            shown[at] = !matches!(*name, "key" | "headers") || !is_empty();
-        }
-    }
-    let header: Vec<&str> =
-        HEADER.into_iter().zip(shown).filter_map(|(name, shown)| shown.then_some(name)).collect();
-    let rows = rows.into_iter().map(|row| {
-        row.into_iter().zip(shown).filter_map(|(cell, shown)| shown.then_some(cell)).collect()
-    });
-    table(&header, rows)
-}
-
-fn cells(record: &RecordView<'_>) -> Vec<String> {
-    let text = |bytes: Option<&[u8]>| bytes.map_or("-".to_owned(), printable);
-    let headers = record.headers.iter().map(|(k, v)| format!("{}={}", text(Some(k)), text(*v)));
-    vec![
-        format!("{}[{}]", record.topic, record.partition),
-        record.offset.to_string(),
-        local_time(record.timestamp),
-        text(record.key),
-        text(record.value),
-        headers.collect::<Vec<_>>().join(","),
-    ]
-}
-
 /// Borrows a consumed record for printing.
-pub fn view(record: &ConsumedRecord) -> RecordView<'_> {
+fn view(record: &ConsumedRecord) -> RecordView<'_> {
     let headers = record.headers.iter().map(|h| (h.key.as_ref(), h.value.as_deref()));
     RecordView {
         topic: &record.topic,
@@ -270,28 +267,5 @@ pub fn view(record: &ConsumedRecord) -> RecordView<'_> {
         key: record.key.as_deref(),
         value: record.value.as_deref(),
         headers: headers.collect(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn narrow_table_leaves_out_what_no_record_needs() {
-        let row = |partition: &str, key: &str| {
-            [partition, "7", "12-31 18:00:00+00", key, "value", ""].map(str::to_owned).to_vec()
-        };
-        let header = |rows: &[Vec<String>], is_narrow| -> Vec<String> {
-            let text = render(rows.to_vec(), is_narrow);
-            text.lines().next().unwrap_or_default().split_whitespace().map(str::to_owned).collect()
-        };
-        let rows = [row("orders[0]", "-"), row("orders[12]", "-")];
-        assert_eq!(header(&rows, true), ["PARTITION", "OFFSET", "TIMESTAMP", "VALUE"]);
-        assert_eq!(header(&rows, false).len(), HEADER.len());
-        assert!(!render(rows.to_vec(), true).contains("orders"));
-        let rows = [row("orders[0]", "k"), row("events[0]", "-")];
-        assert_eq!(header(&rows, true).len(), 5);
-        assert!(render(rows.to_vec(), true).contains("orders[0]"));
     }
 }

@@ -11,8 +11,8 @@ pub struct PartitionOffsets {
     pub earliest: i64,
     /// The end that the isolation level can see.
     pub latest: i64,
-    /// The first record since the time in `--from`; `None` if all records are older.
-    pub from_time: Option<i64>,
+    /// The first record since the time in `--from`, or of its last records; `None` if there is none.
+    pub from_found: Option<i64>,
     /// The first record since the time in `--until`; `None` if all records are older.
     pub until_time: Option<i64>,
 }
@@ -24,6 +24,8 @@ pub struct OffsetRange {
     pub start: i64,
     /// `None`: klog waits for new records.
     pub end: Option<i64>,
+    /// The end of the log when the range was looked up.
+    pub log_end: i64,
 }
 
 impl OffsetRange {
@@ -64,8 +66,7 @@ pub fn range(
     let start = match from {
         StartPosition::Earliest | StartPosition::Stored => earliest,
         StartPosition::Latest => latest,
-        StartPosition::Last(count) => latest.saturating_sub(count).max(earliest),
-        StartPosition::Time(_) => known.from_time.unwrap_or(latest),
+        StartPosition::Last(_) | StartPosition::Time(_) => known.from_found.unwrap_or(latest),
         StartPosition::Offset(offset) if (earliest..=latest).contains(&offset) => offset,
         StartPosition::Offset(offset) => match reset {
             OffsetReset::Earliest | OffsetReset::ByDuration(_) => earliest,
@@ -81,7 +82,7 @@ pub fn range(
         Some(EndPosition::Time(_)) if until_is_future => known.until_time,
         Some(EndPosition::Time(_)) => Some(known.until_time.unwrap_or(latest)),
     };
-    Ok(OffsetRange { start, end })
+    Ok(OffsetRange { start, end, log_end: latest })
 }
 
 #[cfg(test)]
@@ -90,7 +91,7 @@ mod tests {
     use crate::values::TimeSpec;
 
     const KNOWN: PartitionOffsets =
-        PartitionOffsets { earliest: 10, latest: 20, from_time: None, until_time: None };
+        PartitionOffsets { earliest: 10, latest: 20, from_found: None, until_time: None };
 
     fn start(from: StartPosition, reset: OffsetReset) -> Result<i64, OutOfRange> {
         range(KNOWN, from, reset, None, false).map(|range| range.start)
@@ -100,13 +101,6 @@ mod tests {
         let range =
             range(known, StartPosition::Earliest, OffsetReset::Error, Some(until), is_future);
         range.ok().and_then(|range| range.end)
-    }
-
-    #[test]
-    fn last_n_records_start_at_the_earliest_offset_at_most() {
-        assert_eq!(start(StartPosition::Last(3), OffsetReset::Error), Ok(17));
-        assert_eq!(start(StartPosition::Last(30), OffsetReset::Error), Ok(10));
-        assert_eq!(start(StartPosition::Last(0), OffsetReset::Error), Ok(20));
     }
 
     #[test]
@@ -132,7 +126,7 @@ mod tests {
 
     #[test]
     fn empty_range_is_done_at_its_start() {
-        let range = OffsetRange { start: 20, end: Some(20) };
+        let range = OffsetRange { start: 20, end: Some(20), log_end: 20 };
         assert!(range.is_done_at(range.start));
         assert!(!OffsetRange { end: None, ..range }.is_done_at(i64::MAX));
     }

@@ -28,6 +28,8 @@ pub struct ShareMember {
     /// The records that -n still allows.
     pub left: u64,
     stops_when_done: bool,
+    /// `--idle`, and when the member last finished a record.
+    idle: Option<(Duration, Instant)>,
     /// The records without an acknowledgement.
     held: VecDeque<ShareRecord>,
     has_begun: bool,
@@ -56,6 +58,7 @@ impl ShareMember {
             group,
             left: args.max_messages.unwrap_or(u64::MAX),
             stops_when_done: args.end,
+            idle: args.idle.map(|idle| (idle, Instant::now())),
             held: VecDeque::new(),
             has_begun: false,
             renewed: Instant::now(),
@@ -92,9 +95,22 @@ impl ShareMember {
         } else if self.stops_when_done && self.is_done().await? {
             return Ok(None);
         }
+        if self.has_idled().await? {
+            return Ok(None);
+        }
         records.truncate(left);
         self.left -= records.len() as u64;
         Ok(Some(records))
+    }
+
+    async fn has_idled(&mut self) -> anyhow::Result<bool> {
+        let Some((idle, since)) = &mut self.idle else { return Ok(false) };
+        if !self.held.is_empty() || since.elapsed() < *idle {
+            return Ok(false);
+        }
+        // The question fails if the brokers are down.
+        let is_done = self.group.is_done().await?;
+        Ok(is_done || self.consumer.lock_duration().is_some())
     }
 
     async fn is_done(&mut self) -> anyhow::Result<bool> {
@@ -115,11 +131,21 @@ impl ShareMember {
         for record in self.held.drain(..records) {
             self.consumer.acknowledge(&record, Acknowledgement::Accept);
         }
+        if records > 0 {
+            self.restart_idle_time();
+        }
+    }
+
+    fn restart_idle_time(&mut self) {
+        if let Some((_, since)) = &mut self.idle {
+            *since = Instant::now();
+        }
     }
 
     /// Stores and counts the outcome of a record.
     pub async fn settle(&mut self, record: &ShareRecord, outcome: Acknowledgement) {
         self.held.retain(|it| it != record);
+        self.restart_idle_time();
         self.consumer.acknowledge(record, outcome);
         let is_stored = self.commit().await;
         match outcome {

@@ -1,7 +1,10 @@
-//! Examines stdout and stderr: a queue must not lose records to an output that takes no more.
+//! Examines stdout and stderr: a group must not lose records to an output that takes no more.
 
+use std::fs;
 use std::io::{IsTerminal as _, stderr, stdout};
 use std::os::fd::{AsFd as _, BorrowedFd};
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::parent_id;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{FileType, fstat, fstatvfs};
@@ -10,8 +13,41 @@ use rustix::process::{Resource, getrlimit};
 /// File systems refuse writes a little before their last block.
 const LEAST_ROOM: u64 = 256 << 10;
 
-pub fn is_pipe() -> bool {
-    fstat(stdout()).is_ok_and(|it| FileType::from_raw_mode(it.st_mode) == FileType::Fifo)
+/// The kind of file behind stdout.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Pipe,
+    Terminal,
+    RegularFile,
+    /// A socket, or a device such as /dev/null.
+    Other,
+}
+
+pub fn kind() -> Kind {
+    match fstat(stdout()).map(|it| FileType::from_raw_mode(it.st_mode)) {
+        Ok(FileType::Fifo) => Kind::Pipe,
+        Ok(FileType::RegularFile) => Kind::RegularFile,
+        _ if stdout().is_terminal() => Kind::Terminal,
+        _ => Kind::Other,
+    }
+}
+
+/// Whether a process that has started klog holds the reading end of the pipe. A shell does not.
+/// False on a system without /proc.
+pub fn is_read_by_ancestor() -> bool {
+    let Ok(pipe) = fs::read_link("/proc/self/fd/1") else { return false };
+    let parent_of = |process: &u32| {
+        let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+        status.lines().find_map(|line| line.strip_prefix("PPid:")?.trim().parse().ok())
+    };
+    let ancestors = std::iter::successors(Some(parent_id()), parent_of);
+    let mut files = ancestors.flat_map(|it| fs::read_dir(format!("/proc/{it}/fd"))).flatten();
+    files.any(|file| {
+        let Ok(file) = file else { return false };
+        // The link has the permissions with which the file is open.
+        let is_readable = || file.metadata().is_ok_and(|link| link.mode() & 0o400 != 0);
+        fs::read_link(file.path()).is_ok_and(|target| target == pipe) && is_readable()
+    })
 }
 
 /// Whether the reader of the pipe has taken all that was written.
