@@ -1,26 +1,46 @@
-//! Durations: `250ms`, `5s`, `10m`, `2h`, `7d`.
+//! Durations: `250ms`, `5s`, `10m`, `2h`, `7d`, `2w`, `1h30m`.
 
 use std::time::Duration;
 
-/// Reads a whole number with a unit. Without a unit, the number could be seconds or milliseconds.
+/// Reads whole numbers with units, the largest unit first. Without a unit, a number could be seconds
+/// or milliseconds.
 pub fn duration(text: &str) -> Result<Duration, String> {
-    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let (number, unit) = text.split_at(digits);
-    let count: u64 = number.parse().map_err(|_| example())?;
-    let unit_ms: u64 = match unit {
-        "ms" => 1,
-        "s" => 1000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        "" => return Err(format!("it needs a unit, for example {number}ms or {number}s")),
-        _ => return Err(example()),
-    };
-    count.checked_mul(unit_ms).map(Duration::from_millis).ok_or_else(|| "it is too long".to_owned())
+    let mut rest = text;
+    let mut total_ms: u64 = 0;
+    let mut previous_unit_ms = u64::MAX;
+    loop {
+        let digits = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
+        let (number, tail) = rest.split_at(digits);
+        let letters = tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len());
+        let count: u64 = number.parse().map_err(|_| example())?;
+        let unit_ms: u64 = match &tail[..letters] {
+            "ms" => 1,
+            "s" => 1000,
+            "m" => 60_000,
+            "h" => 3_600_000,
+            "d" => 86_400_000,
+            "w" => 604_800_000,
+            "" if number == text => {
+                return Err(format!("it needs a unit, for example {number}ms or {number}s"));
+            }
+            _ => return Err(example()),
+        };
+        // `1m15d` means a month.
+        if unit_ms >= previous_unit_ms {
+            return Err(example());
+        }
+        let sum = count.checked_mul(unit_ms).and_then(|ms| ms.checked_add(total_ms));
+        total_ms = sum.ok_or("it is too long")?;
+        previous_unit_ms = unit_ms;
+        rest = &tail[letters..];
+        if rest.is_empty() {
+            return Ok(Duration::from_millis(total_ms));
+        }
+    }
 }
 
 fn example() -> String {
-    "a duration is like 250ms, 5s, 10m, 2h or 7d".to_owned()
+    "a duration is like 250ms, 5s, 10m (minutes), 1h30m, 7d or 2w".to_owned()
 }
 
 #[cfg(test)]
@@ -34,8 +54,19 @@ mod tests {
         assert_eq!(duration("10m"), Ok(Duration::from_secs(600)));
         assert_eq!(duration("2h"), Ok(Duration::from_secs(7200)));
         assert_eq!(duration("7d"), Ok(Duration::from_secs(7 * 86_400)));
+        assert_eq!(duration("2w1h30m"), Ok(Duration::from_secs(14 * 86_400 + 5400)));
         assert_eq!(duration("30"), Err("it needs a unit, for example 30ms or 30s".to_owned()));
-        for bad in ["", "s", "5 s", "-5s", "5w", "99999999999999999999s", "999999999999999999d"] {
+        for bad in [
+            "",
+            "s",
+            "5 s",
+            "-5s",
+            "5M",
+            "1h30",
+            "1m15d",
+            "99999999999999999999s",
+            "999999999999999999d",
+        ] {
             assert!(duration(bad).is_err(), "{bad:?}");
         }
     }

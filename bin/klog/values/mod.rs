@@ -2,35 +2,31 @@
 //! valid example.
 
 use klog_base::{InvalidTopicName, TopicName};
-use klog_mirror::TopicPattern;
 
+mod bare_time;
+mod config;
 mod duration;
 mod offset;
+mod pattern;
 mod span;
 mod text;
 mod time;
 
+pub use bare_time::check_offset;
+pub use config::{config, config_value};
 pub use duration::duration;
 pub use offset::{
-    EndPosition, ResetPosition, StartPosition, TrimPosition, from, no_time, reset_to, trim_to,
+    EndPosition, ResetPosition, StartPosition, TrimPosition, end_or_time, from, reset_to, trim_to,
     until,
 };
+pub use pattern::{is_pattern, no_glob, prefixes, topic_pattern, whole_name};
 pub use span::{Span, offsets, times};
-use text::pattern_error;
 pub use text::{file_stem, key_value, pattern, server, servers, text};
 pub use time::{TimeSpec, now, when};
 
 /// The name of a topic.
 pub fn topic(text: &str) -> Result<TopicName, InvalidTopicName> {
     TopicName::new(text)
-}
-
-/// A regular expression that has to match the whole name of a topic.
-pub fn whole_name(text: &str) -> Result<regex::Regex, String> {
-    // The first parse only serves its error, which shows the expression as typed.
-    regex::Regex::new(text)
-        .and_then(|_| regex::Regex::new(&format!("^(?:{text})$")))
-        .map_err(|e| pattern_error(&e))
 }
 
 /// A number of bytes: `16KiB`, `1MiB`, `1MB` (10⁶), `4096`.
@@ -44,34 +40,6 @@ pub fn rate(text: &str) -> Result<u64, String> {
         0 => Err("nothing would be copied".to_owned()),
         rate => Ok(rate),
     }
-}
-
-/// `KEY=VALUE` of a config, with the value as [`config_value`] reads it.
-pub fn config(text: &str) -> Result<(String, String), String> {
-    let (key, value) = key_value(text)?;
-    config_value(&key, &value).map(|value| (key, value))
-}
-
-/// `7d` for a key that ends in `.ms`, and `1GiB` for `.bytes`, as a number. The brokers judge values
-/// without a unit.
-pub fn config_value(key: &str, text: &str) -> Result<String, String> {
-    let value = text.trim();
-    if !value.starts_with(|it: char| it.is_ascii_digit()) || !value.ends_with(char::is_alphabetic) {
-        return Ok(text.to_owned());
-    }
-    match key.rsplit('.').next() {
-        Some("ms") => duration(value).map(|time| time.as_millis().to_string()),
-        // `1G` could be either unit.
-        Some("bytes") => {
-            size(if value.ends_with('B') { value } else { "" }).map(|it| it.to_string())
-        }
-        _ => Ok(text.to_owned()),
-    }
-}
-
-/// A regular expression for the whole names of topics, with its text.
-pub fn topic_pattern(text: &str) -> Result<TopicPattern, String> {
-    Ok(TopicPattern { text: text.to_owned(), whole_name: whole_name(text)? })
 }
 
 /// A [`size`] that fits into memory.

@@ -2,6 +2,10 @@
 
 use super::time::{TimeError, TimeSpec, when};
 
+/// The words of Kafka, kcat, rpk and kafkactl for the start and the end of a log.
+const START: [&str; 4] = ["earliest", "oldest", "start", "beginning"];
+const END: [&str; 3] = ["latest", "newest", "end"];
+
 /// `--from`: the first record to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartPosition {
@@ -59,9 +63,9 @@ pub enum ResetPosition {
 /// Reads `earliest`, `latest`, `stored`, `42`, `-10`, or a time.
 pub fn from(text: &str) -> Result<StartPosition, String> {
     match text {
-        "earliest" | "beginning" => return Ok(StartPosition::Earliest),
-        "latest" | "end" => return Ok(StartPosition::Latest),
         "stored" => return Ok(StartPosition::Stored),
+        _ if START.contains(&text) => return Ok(StartPosition::Earliest),
+        _ if END.contains(&text) => return Ok(StartPosition::Latest),
         _ => {}
     }
     if let Ok(number) = text.parse::<i64>() {
@@ -78,7 +82,7 @@ pub fn from(text: &str) -> Result<StartPosition, String> {
 
 /// Reads `end`, `42`, or a time.
 pub fn until(text: &str) -> Result<EndPosition, String> {
-    if text == "end" || text == "latest" {
+    if END.contains(&text) {
         return Ok(EndPosition::End);
     }
     match text.parse::<i64>() {
@@ -89,7 +93,7 @@ pub fn until(text: &str) -> Result<EndPosition, String> {
 
 /// Reads `latest`, `42`, or a time.
 pub fn trim_to(text: &str) -> Result<TrimPosition, String> {
-    if text == "latest" || text == "end" {
+    if END.contains(&text) {
         return Ok(TrimPosition::Latest);
     }
     match text.parse::<i64>() {
@@ -105,28 +109,31 @@ pub fn reset_to(text: &str) -> Result<ResetPosition, String> {
     }
     const OTHERS: &str =
         "earliest, latest, an offset, +10 or -10 (relative to the committed offset)";
-    if text.starts_with('@') {
-        return when(text).map(ResetPosition::Time).map_err(|why| no_time(why, OTHERS));
+    match text.parse::<i64>() {
+        _ if START.contains(&text) => Ok(ResetPosition::Earliest),
+        _ if END.contains(&text) => Ok(ResetPosition::Latest),
+        Ok(count) if text.starts_with('-') => Ok(ResetPosition::By(count)),
+        Ok(offset) if !text.starts_with('+') => Ok(ResetPosition::Offset(offset)),
+        _ => when(text).map(ResetPosition::Time).map_err(|why| no_time(why, OTHERS)),
     }
-    match from(text) {
-        Ok(StartPosition::Earliest) => Ok(ResetPosition::Earliest),
-        Ok(StartPosition::Latest) => Ok(ResetPosition::Latest),
-        Ok(StartPosition::Last(count)) => Ok(ResetPosition::By(count.saturating_neg())),
-        Ok(StartPosition::Time(when)) => Ok(ResetPosition::Time(when)),
-        Ok(StartPosition::Offset(offset)) if !text.starts_with('+') => {
-            Ok(ResetPosition::Offset(offset))
-        }
-        Ok(StartPosition::Offset(_) | StartPosition::Stored) | Err(_) => {
-            Err(no_time(TimeError::Form, OTHERS))
-        }
+}
+
+/// Reads `earliest`, `latest`, or a time.
+pub fn end_or_time(text: &str) -> Result<StartPosition, String> {
+    match text {
+        _ if START.contains(&text) => Ok(StartPosition::Earliest),
+        _ if END.contains(&text) => Ok(StartPosition::Latest),
+        _ => when(text).map(StartPosition::Time).map_err(|why| no_time(why, "earliest, latest")),
     }
 }
 
 /// The error for a text that is neither a time nor one of the `others`.
-pub fn no_time(why: TimeError, others: &str) -> String {
+fn no_time(why: TimeError, others: &str) -> String {
     match why {
         TimeError::Form => format!("give {others}, or a time; {why}"),
-        TimeError::Seconds { .. } | TimeError::TooFine { .. } => why.to_string(),
+        TimeError::Incomplete { .. } | TimeError::Seconds { .. } | TimeError::TooFine { .. } => {
+            why.to_string()
+        }
     }
 }
 
@@ -163,6 +170,19 @@ mod tests {
             assert!(from(bad).is_err(), "{bad:?}");
         }
         assert!(until("-5").is_err());
+    }
+
+    #[test]
+    fn words_of_other_tools_name_the_ends_in_every_option() {
+        for word in ["oldest", "start", "beginning"] {
+            assert_eq!(from(word), Ok(StartPosition::Earliest));
+            assert_eq!(end_or_time(word), Ok(StartPosition::Earliest));
+            assert_eq!(reset_to(word), Ok(ResetPosition::Earliest));
+        }
+        assert_eq!(from("newest"), Ok(StartPosition::Latest));
+        assert_eq!(until("newest"), Ok(EndPosition::End));
+        assert_eq!(trim_to("newest"), Ok(TrimPosition::Latest));
+        assert_eq!(reset_to("newest"), Ok(ResetPosition::Latest));
     }
 
     #[test]

@@ -43,7 +43,9 @@ pub fn times(text: &str) -> Result<Span<TimeSpec>, String> {
     let time = |text: &str| {
         when(text).map_err(|why| match why {
             TimeError::Form => example.clone(),
-            TimeError::Seconds { .. } | TimeError::TooFine { .. } => why.to_string(),
+            TimeError::Incomplete { .. }
+            | TimeError::Seconds { .. }
+            | TimeError::TooFine { .. } => why.to_string(),
         })
     };
     span(text, time, &example)
@@ -89,6 +91,6 @@ mod tests {
         assert_eq!(span.from, Some(TimeSpec::Ago(7_200_000)));
         assert_eq!(span.to, Some(TimeSpec::At(Millis(1_769_882_400_000))));
         assert!(times("2026-01-31T18:00:00Z..").is_ok_and(|span| span.to.is_none()));
-        assert!(times("yesterday..").is_err());
+        assert!(times("yesterday..today").is_ok() && times("soon..").is_err());
     }
 }

@@ -1,8 +1,9 @@
-//! Points in time: RFC 3339, a local date or time, `@UNIX_MS`, or `-15m` for 15 minutes ago.
+//! Points in time: RFC 3339, a local date or time, `today`, `@UNIX_MS`, or `-15m` for 15 minutes ago.
 
 use jiff::civil;
 use klog_base::Millis;
 
+use super::bare_time::spelled_as_time;
 use super::duration;
 
 /// A point in time as typed. An age becomes a time when it is used.
@@ -28,8 +29,16 @@ impl TimeSpec {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TimeError {
     /// Not in a form that [`when`] reads.
-    #[error("a time is like 18:00, 2026-01-31, \"2026-01-31 18:00\", -15m (ago) or @1769882400000")]
+    #[error(
+        "a time is like 18:00, today, 2026-01-31, \"2026-01-31 18:00 UTC\", -15m (ago) or @1769882400000"
+    )]
     Form,
+    /// A time without its `@`, its separators, its unit or its sign.
+    #[error("write {meant}; {}", TimeError::Form)]
+    Incomplete {
+        /// The complete spelling.
+        meant: String,
+    },
     /// A number of seconds, as `date +%s` prints them.
     #[error("@{number} is in January 1970: @ takes milliseconds, seconds need 000 appended")]
     Seconds {
@@ -50,6 +59,10 @@ const FEBRUARY_1970: i64 = 31 * 86_400_000;
 /// Reads a time. A time without a zone is local time. A date alone means its start, a time alone
 /// means today.
 pub fn when(text: &str) -> Result<TimeSpec, TimeError> {
+    if let Ok(number) = text.parse::<i64>() {
+        let age = (number < 0).then(|| format!("{number}m (minutes) or {number}d (days)"));
+        return Err(age.or_else(|| spelled_as_time(number)).map_or(TimeError::Form, incomplete));
+    }
     if let Some(number) = text.strip_prefix('@') {
         return unix_ms(number).map(TimeSpec::At);
     }
@@ -57,11 +70,18 @@ pub fn when(text: &str) -> Result<TimeSpec, TimeError> {
         let ago = duration(ago).map_err(|_| TimeError::Form)?;
         return i64::try_from(ago.as_millis()).map(TimeSpec::Ago).map_err(|_| TimeError::Form);
     }
+    if duration(text).is_ok() {
+        return Err(incomplete(format!("-{text}")));
+    }
     let time = match text.parse::<jiff::Timestamp>() {
         Ok(time) => time,
         Err(_) => local(text, &jiff::Zoned::now()).ok_or(TimeError::Form)?,
     };
     Ok(TimeSpec::At(Millis(time.as_millisecond())))
+}
+
+fn incomplete(meant: String) -> TimeError {
+    TimeError::Incomplete { meant }
 }
 
 fn unix_ms(number: &str) -> Result<Millis, TimeError> {
@@ -75,17 +95,36 @@ fn unix_ms(number: &str) -> Result<Millis, TimeError> {
     }
 }
 
-/// Reads a date, a time, or both, in the time zone of `now`.
+/// Reads a day, a time of day, or both, in the time zone of `now` unless the text ends in `UTC`.
 fn local(text: &str, now: &jiff::Zoned) -> Option<jiff::Timestamp> {
-    let time = if text.get(2..3) == Some(":") {
-        let is_time = text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b':' | b'.'));
-        now.date().to_datetime(text.parse::<civil::Time>().ok().filter(|_| is_time)?)
-    } else {
+    let text = text.to_ascii_lowercase();
+    let (text, now) = match text.strip_suffix("utc") {
+        Some(rest) => (rest.trim_end(), now.with_time_zone(jiff::tz::TimeZone::UTC)),
+        None => (text.as_str(), now.clone()),
+    };
+    let day = |text: &str| match text {
+        "today" => Some(now.date()),
+        "yesterday" => now.date().yesterday().ok(),
         // jiff ignores a zone here, and the time would be wrong.
-        let has_zone = text.ends_with(['Z', 'z', ']']) || text.get(10..)?.contains(['+', '-']);
-        text.parse::<civil::DateTime>().ok().filter(|_| !has_zone)?
+        _ if text.bytes().all(|it| it.is_ascii_digit() || it == b'-') => text.parse().ok(),
+        _ => None,
+    };
+    let time = if let Some(day) = day(text) {
+        day.to_datetime(civil::Time::midnight())
+    } else if let Some((date, time)) = text.split_once(' ').or_else(|| text.split_once('t')) {
+        day(date)?.to_datetime(time_of_day(time)?)
+    } else {
+        // `1800` is a number.
+        now.date().to_datetime(time_of_day(text).filter(|_| text.contains(':'))?)
     };
     time.to_zoned(now.time_zone().clone()).ok().map(|time| time.timestamp())
+}
+
+/// Reads `9:00` or `18:00:05.250`, without a zone.
+fn time_of_day(text: &str) -> Option<civil::Time> {
+    let is_time = text.bytes().all(|it| it.is_ascii_digit() || matches!(it, b':' | b'.' | b','));
+    let zero = if text.get(1..2) == Some(":") { "0" } else { "" };
+    format!("{zero}{text}").parse().ok().filter(|_| is_time)
 }
 
 /// The wall clock.
@@ -106,7 +145,7 @@ mod tests {
         assert_eq!(when("@1769882400000"), Ok(TimeSpec::At(Millis(1_769_882_400_000))));
         assert_eq!(when("-15m").map(|w| w.at(Millis(1_000_000))), Ok(Millis(100_000)));
         assert!(matches!(when("18:00"), Ok(TimeSpec::At(_))));
-        for bad in ["yesterday", "@x", "@-5", "-5", "2026-13-01", "2026-01-31T25:00", "1800", ""] {
+        for bad in ["soon", "@x", "@-5", "9am", "2026-13-01", "2026-01-31T25:00", "1800", ""] {
             assert_eq!(when(bad), Err(TimeError::Form), "{bad:?}");
         }
     }
@@ -122,8 +161,35 @@ mod tests {
             assert_eq!(read(text).as_deref(), Some("2026-01-31T16:00:00Z"), "{text}");
         }
         assert_eq!(read("2026-01-31").as_deref(), Some("2026-01-30T22:00:00Z"));
-        for bad in ["18:00Z", "18:00+01:00", "25:00", "18:", "2026-01-31T18:00:00+01:00"] {
+        for (text, time) in [
+            ("9:00", "2026-01-31T07:00:00Z"),
+            ("2026-01-31 9:00", "2026-01-31T07:00:00Z"),
+            ("today", "2026-01-30T22:00:00Z"),
+            ("yesterday", "2026-01-29T22:00:00Z"),
+            ("yesterday 18:00", "2026-01-30T16:00:00Z"),
+            ("9:00 UTC", "2026-01-31T09:00:00Z"),
+            ("2026-01-30 18:00:00 UTC", "2026-01-30T18:00:00Z"),
+            ("20260131T180000", "2026-01-31T16:00:00Z"),
+        ] {
+            assert_eq!(read(text).as_deref(), Some(time), "{text}");
+        }
+        for bad in
+            ["18:00 CET", "18:00Z", "18:00+01:00", "25:00", "18:", "2026-01-31T18:00:00+01:00"]
+        {
             assert_eq!(read(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn incomplete_time_is_refused_with_its_spelling() {
+        for (text, meant) in [
+            ("1700000000", "@1700000000000"),
+            ("20241230", "2024-12-30"),
+            ("7d", "-7d"),
+            ("-5", "-5m"),
+        ] {
+            let error = when(text).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("write {meant}")), "{error}");
         }
     }
 

@@ -22,21 +22,10 @@ pub struct Args {
     ///
     /// TIME finds the first record of this time or later. It is like 18:00, "2026-01-31 18:00",
     /// -15m (ago) or @UNIX_MS.
-    #[arg(long, value_name = "WHERE", default_value = "latest", value_parser = at, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHERE", default_value = "latest", value_parser = values::end_or_time, allow_hyphen_values = true)]
     at: StartPosition,
     #[command(flatten)]
     common: Common,
-}
-
-fn at(text: &str) -> Result<StartPosition, String> {
-    match text {
-        "earliest" | "beginning" => Ok(StartPosition::Earliest),
-        "latest" | "end" => Ok(StartPosition::Latest),
-        time => match values::when(time) {
-            Ok(when) => Ok(StartPosition::Time(when)),
-            Err(why) => Err(values::no_time(why, "earliest, latest")),
-        },
-    }
 }
 
 #[derive(Serialize)]
