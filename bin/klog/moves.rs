@@ -1,5 +1,8 @@
 //! Shows moves of replicas, for all commands that start some: the plan, the progress, and hints.
 
+use std::cell::Cell;
+use std::time::Duration;
+
 use klog_base::TopicName;
 use klog_client::Admin;
 use klog_placement::{
@@ -7,10 +10,15 @@ use klog_placement::{
 };
 use klog_survey::lookup;
 use serde::Serialize;
+use tokio::time::Instant;
 
+use crate::admin_args::Common;
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Failures, ListFormat, Progress, Row, Rows, count, message, note, size};
+use crate::output::{ListFormat, Progress, Row, Rows, count, message, note, size, stop_on};
+
+/// The longest wait for a move that copies nothing, without `--timeout`. It outlasts a restart.
+pub const STALL_LIMIT: Duration = Duration::from_secs(600);
 
 /// How a command carries out its plan.
 pub struct MoveCommand {
@@ -19,6 +27,8 @@ pub struct MoveCommand {
     /// Bytes per second.
     pub throttle: Option<u64>,
     pub shows_progress: bool,
+    /// `--timeout`, which limits the time without progress.
+    pub timeout: Option<Duration>,
     /// The command line that continues after an interruption.
     pub again: String,
     /// The command line that undoes the moves.
@@ -29,7 +39,7 @@ impl MoveCommand {
     /// Shows a plan, carries it out, and waits until it is done.
     ///
     /// # Errors
-    /// If the cluster refuses, or a partition ends on other brokers.
+    /// If the cluster refuses, the move stalls, or a partition ends on other brokers.
     pub async fn carry_out(&self, admin: &Admin, plan: &MovePlan) -> anyhow::Result<()> {
         self.print(plan)?;
         for id in plan.awaited(&running_brokers(admin).await.map_err(explain)?) {
@@ -38,8 +48,19 @@ impl MoveCommand {
         if self.dry_run {
             return Ok(());
         }
-        let mut display = MoveDisplay { command: self, waiting: None, result: Ok(()) };
-        execute(admin, plan, self.throttle, &mut display).await.map_err(explain_move)?;
+        let limit = self.timeout.unwrap_or(STALL_LIMIT);
+        let stall = Stall { limit, since: Cell::new(None) };
+        let mut display = MoveDisplay {
+            command: self,
+            stall: &stall,
+            partitions_left: plan.moves.len(),
+            waiting: None,
+            result: Ok(()),
+        };
+        tokio::select! {
+            done = execute(admin, plan, self.throttle, &mut display) => done.map_err(explain_move)?,
+            () = stall.exceeded() => return Err(stalled(limit)),
+        }
         std::mem::replace(&mut display.result, Ok(()))
     }
 
@@ -105,7 +126,7 @@ pub async fn resize(
     topic: &TopicName,
     (replicas, throttle): (usize, Option<u64>),
     dry_run: bool,
-    format: ListFormat,
+    common: &Common,
 ) -> anyhow::Result<()> {
     // Refuses a topic that does not exist.
     lookup::partitions_of(admin, topic, &[]).await.map_err(explain)?;
@@ -117,7 +138,15 @@ pub async fn resize(
     }
     let again = format!("klog topics alter {topic} -r {replicas}");
     let undo = format!("klog cluster move {topic} --cancel");
-    let command = MoveCommand { dry_run, format, throttle, shows_progress: false, again, undo };
+    let command = MoveCommand {
+        dry_run,
+        format: common.format,
+        throttle,
+        shows_progress: false,
+        timeout: common.client.timeout,
+        again,
+        undo,
+    };
     command.carry_out(admin, &plan).await
 }
 
@@ -155,15 +184,40 @@ pub fn explain_move(error: MoveError) -> anyhow::Error {
 /// Reports the failures of single moves.
 ///
 /// # Errors
-/// The last failure.
+/// The first failure.
 pub fn report_failures(errors: Vec<MoveError>) -> anyhow::Result<()> {
-    let mut failures = Failures::default();
-    errors.into_iter().for_each(|error| failures.add(explain_move(error)));
-    failures.finish()
+    stop_on(errors.into_iter().map(explain_move).collect())
+}
+
+/// The error for a move that has copied nothing for so long.
+pub fn stalled(limit: Duration) -> anyhow::Error {
+    let error = anyhow::anyhow!("the move has made no progress for {limit:?}");
+    advise(error, "`klog cluster` shows nodes and disks that are down; --timeout waits longer")
+}
+
+/// The deadline of a move, which starts again with each progress.
+struct Stall {
+    limit: Duration,
+    /// The last progress, while the cluster moves partitions.
+    since: Cell<Option<Instant>>,
+}
+
+impl Stall {
+    fn elapsed(&self) -> Duration {
+        self.since.get().map(|since| since.elapsed()).unwrap_or_default()
+    }
+
+    async fn exceeded(&self) {
+        while self.elapsed() <= self.limit {
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
+    }
 }
 
 struct MoveDisplay<'a> {
     command: &'a MoveCommand,
+    stall: &'a Stall,
+    partitions_left: usize,
     /// The bar, while the cluster moves partitions.
     waiting: Option<Progress>,
     result: anyhow::Result<()>,
@@ -171,20 +225,27 @@ struct MoveDisplay<'a> {
 
 impl MoveObserver for MoveDisplay<'_> {
     fn wants_progress(&self) -> bool {
-        self.command.shows_progress
+        // Sizes cost requests, so without a bar klog asks only as often as the deadline needs.
+        self.command.shows_progress || self.stall.elapsed() > self.stall.limit / 10
     }
 
     fn on_started(&mut self, copy_bytes: u64) {
+        self.stall.since.set(Some(Instant::now()));
         self.waiting = Some(Progress::bytes(self.command.shows_progress, Some(copy_bytes)));
     }
 
     fn on_copied(&mut self, bytes: u64, partitions_left: usize) {
+        if bytes > 0 || partitions_left < self.partitions_left {
+            self.stall.since.set(Some(Instant::now()));
+        }
+        self.partitions_left = partitions_left;
         if let Some(progress) = &self.waiting {
             progress.advance_to(bytes, || format!("{} left", count(partitions_left, "partition")));
         }
     }
 
     fn on_settled(&mut self) {
+        self.stall.since.set(None);
         self.waiting = None;
     }
 

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::output::{Outcome, Row, Rows, or_dash};
-use crate::{queue, values};
+use crate::{config_keys, queue, values};
 
 /// Show or change the configs of groups
 ///
@@ -84,6 +84,12 @@ pub async fn of_subscriptions(args: TelemetryArgs) -> anyhow::Result<()> {
 async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyhow::Result<()> {
     let Options { set, unset, all, change: Change { dry_run }, common } = options;
     let admin = admin(&common).await?;
+    if let Some(name) = name.as_ref().filter(|_| !unset.is_empty()) {
+        let described = admin.describe_configs_of(kind, name).await.unwrap_or_default();
+        unset
+            .iter()
+            .try_for_each(|key| config_keys::check_unset_for_owner(kind, key, &described))?;
+    }
     let set = set.into_iter().map(|(name, value)| ConfigChange {
         name,
         op: ConfigOp::Set,
@@ -108,7 +114,7 @@ async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyho
             };
             outcome.done(Config { name, key, value }, text.clone(), text)?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     let names = match name {
         Some(name) => vec![name],

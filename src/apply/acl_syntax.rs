@@ -1,6 +1,6 @@
 //! Parses the parts of an ACL, which files and options spell in the same way.
 
-use klog_auth::{CLUSTER_NAME, Operation, PatternType, Principal, ResourceType};
+use klog_auth::{Acl, CLUSTER_NAME, Operation, PatternType, Permission, Principal, ResourceType};
 
 /// Why a text is no part of an ACL. Each message shows the valid form.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -15,6 +15,10 @@ pub enum AclSyntaxError {
     NamedCluster,
     #[error("write {resource}:NAME, {resource}:PREFIX* or {resource}:* for all")]
     MissingName { resource: ResourceType },
+    #[error(
+        "{target} is no pattern: an ACL is for {resource}:NAME, {resource}:PREFIX* or {resource}:*"
+    )]
+    Wildcard { target: String, resource: ResourceType },
 }
 
 /// The resources of an ACL: `topic:orders`, `topic:ord*` or `cluster`.
@@ -57,6 +61,22 @@ pub fn target(text: &str) -> Result<Target, AclSyntaxError> {
         true => Err(AclSyntaxError::MissingName { resource }),
         false => Ok(Target { resource, pattern, name: name.into() }),
     }
+}
+
+/// Refuses a new ban whose name is meant as a pattern. It would deny nothing, and no client would
+/// complain.
+///
+/// # Errors
+/// For `.*`, and for a topic's name with an operator, such as `*-dlq`.
+pub fn check_wildcards(acl: &Acl) -> Result<(), AclSyntaxError> {
+    let has_operator =
+        acl.name.trim_end_matches('*').contains(['*', '+', '?', '|', '[', '\\', '^']);
+    let is_dot_star = acl.pattern == PatternType::Prefixed && &*acl.name == ".";
+    let is_pattern = is_dot_star || acl.resource == ResourceType::Topic && has_operator;
+    if is_pattern && acl.permission == Permission::Deny {
+        return Err(AclSyntaxError::Wildcard { target: acl.target(), resource: acl.resource });
+    }
+    Ok(())
 }
 
 #[cfg(test)]

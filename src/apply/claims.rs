@@ -54,6 +54,11 @@ impl Claims {
         }
     }
 
+    /// The patterns that keep topics out of the plan.
+    pub fn exclusions(&self) -> impl Iterator<Item = &Regex> {
+        self.excluded.iter().chain(self.documents.iter().filter_map(|it| it.except.as_ref()))
+    }
+
     /// Whether a topic is within the scope of a file.
     pub fn may_list(&self, file: &str, topic: &str) -> bool {
         self.with(Section::Topics).any(|it| *it.file == *file && self.covers(it, Some(topic)))

@@ -7,7 +7,9 @@
 pub mod acl_syntax;
 mod claims;
 mod error;
+mod exclusion;
 mod export;
+mod keys;
 mod manifest;
 mod plan;
 mod requests;
@@ -18,7 +20,9 @@ mod tree;
 mod yaml;
 
 pub use error::ApplyError;
+pub use exclusion::IdleExclusion;
 pub use export::{Export, Omission, Selection, TopicScope};
+pub use keys::{meant_for_topic, topic_keys};
 pub use manifest::{Manifest, ValueParsers};
 pub use plan::Plan;
 pub use requests::{Requests, Work, batches, compare, until_visible, validate};

@@ -9,7 +9,9 @@ use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;
 
+use crate::acl_syntax::check_wildcards;
 use crate::claims::Section::{Configs, Quotas, Topics};
+use crate::exclusion::IdleExclusion;
 use crate::manifest::{self, Manifest, Placed};
 use crate::risk;
 use crate::state::{self, Section, State, Values};
@@ -29,6 +31,8 @@ pub struct Plan {
     pub skipped: Vec<String>,
     /// The number of things that only pruning would delete.
     pub kept: usize,
+    /// Only in a plan that deletes topics.
+    pub idle_exclusions: Vec<IdleExclusion>,
     pub(crate) prunes: bool,
 }
 
@@ -56,6 +60,7 @@ impl Plan {
                 Some(found) => plan.alter_topic(name, wanted, found, state.brokers),
             }
         }
+        let mut deleted = Vec::new();
         for name in state.topics.keys().filter(|name| !manifest.topics.contains_key(*name)) {
             if !state.holds_state(name)
                 && manifest.claims.has(Topics, Some(name))
@@ -64,6 +69,12 @@ impl Plan {
                 let line = Line::new(Verb::Delete, "topic", Some(name.to_string()));
                 let line = line.with_loss(Some("deletes all its records".to_owned()));
                 plan.add(Action::DeleteTopic(name.clone()), line, None);
+                deleted.push(name);
+            }
+        }
+        for pattern in manifest.claims.exclusions().filter(|_| !deleted.is_empty()) {
+            if !state.topics.keys().any(|name| pattern.is_match(name)) {
+                plan.idle_exclusions.push(IdleExclusion::new(pattern, &deleted));
             }
         }
         if let Some((wanted, found)) = plan.both(&manifest.acls, &state.acls, "the ACLs") {
@@ -253,6 +264,8 @@ impl Plan {
         let found = BTreeSet::from_iter(found);
         let line = |verb, acl: &Acl| Line::new(verb, "acl", Some(acl.to_string()));
         for (acl, place) in wanted.iter().filter(|(acl, _)| !found.contains(acl)) {
+            self.problems
+                .extend(check_wildcards(acl).err().map(|it| place.problem(it.to_string())));
             match AclHost::parse(&acl.host) {
                 Ok(_) => {
                     self.add(Action::CreateAcl(acl.clone()), line(Verb::Create, acl), Some(place))

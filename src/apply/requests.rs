@@ -7,11 +7,13 @@ use std::time::Duration;
 use klog_auth::{Acl, AclFilter, PatternFilter};
 use klog_base::TopicName;
 use klog_client::{Admin, ClientError};
-use klog_config::{TOPIC_KEYS, UNUSED_TOPIC_KEYS, nearest};
+use klog_config::nearest;
 use klog_survey::settings::is_denied;
 use tokio::time::Instant;
 
+use crate::claims::Section;
 use crate::error::ApplyError;
+use crate::keys::{meant_for_topic, topic_keys};
 use crate::manifest::Manifest;
 use crate::plan::Plan;
 use crate::state::State;
@@ -32,7 +34,12 @@ pub async fn compare(
     prunes: bool,
 ) -> Result<Plan, ClientError> {
     let state = State::read(admin, &|name| manifest.topics.contains_key(name)).await?;
-    Ok(Plan::make(manifest, &state, prunes))
+    let mut plan = Plan::make(manifest, &state, prunes);
+    if prunes && manifest.claims.has(Section::Topics, None) && !admin.sees_all_topics().await? {
+        let hidden = "topics that this user may not describe; only_topics limits a file to its own";
+        plan.skipped.push(hidden.to_owned());
+    }
+    Ok(plan)
 }
 
 /// Lets the cluster check the steps. A refused step becomes a problem; one that lacks a right is
@@ -70,8 +77,7 @@ fn problems(step: &Step, error: &ClientError) -> Option<Vec<Problem>> {
     let ClientError::Refused { code, message, .. } = error else { return None };
     let message = message.clone().unwrap_or_else(|| code.to_string());
     let is_of_topic = step.lines.iter().any(|line| line.kind == "topic");
-    let known = TOPIC_KEYS.iter().chain(UNUSED_TOPIC_KEYS.iter().map(|it| &it.key));
-    let known = Vec::from_iter(known.map(|key| key.name));
+    let known = Vec::from_iter(topic_keys());
     // The longest: `retention.ms` is a part of `local.retention.ms`.
     let named = step.keys.iter().filter(|(key, _)| message.contains(key.as_str()));
     let named = named.max_by_key(|(key, _)| key.len());
@@ -82,8 +88,12 @@ fn problems(step: &Step, error: &ClientError) -> Option<Vec<Problem>> {
     }
     // The broker only names the first one.
     let unknown = step.keys.iter().filter(|(key, _)| is_unknown(key)).map(|(key, place)| {
-        place.problem(match nearest(key, known.iter().copied()) {
-            Some(near) => format!("unknown config {key}: did you mean {near}?"),
+        let near = || nearest(key, known.iter().copied()).map(|near| (near, ""));
+        place.problem(match meant_for_topic(key).or_else(near) {
+            Some((near, "")) => format!("unknown config {key}: did you mean {near}?"),
+            Some((near, unit)) => {
+                format!("unknown config {key}: write {near}, with the unit {unit} after the number")
+            }
             None => format!("unknown config {key}: {message}"),
         })
     });

@@ -17,7 +17,7 @@ use crate::client_args::ClientArgs;
 use crate::connect::{Properties, connect, explain};
 use crate::exit::{Hint as _, usage};
 use crate::logging::LogArgs;
-use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
+use crate::output::{ListFormat, Row, Rows, note, or_dash, stop_on};
 use crate::{admin_args, profile, values};
 
 /// List, create and show the profiles that --profile selects
@@ -319,20 +319,21 @@ impl Row for Checked {
 async fn check(names: Vec<String>, timeout: Duration, format: ListFormat) -> anyhow::Result<()> {
     names.iter().try_for_each(|name| profile::file(name).map(drop))?;
     let names = if names.is_empty() { all_names() } else { names };
-    let (mut rows, mut failures) = (Rows::new(format), Failures::default());
+    let mut rows = Rows::new(format);
+    let mut failures = Vec::new();
     for name in names {
         let mut row = Checked { profile: name.clone(), ..Checked::default() };
         match try_profile(&mut row, timeout).await {
             Ok(()) => row.ok = true,
             Err(error) => {
                 row.remark = Some(error.root_cause().to_string());
-                failures.add(error.context(anyhow!("profile {name} does not work")));
+                failures.push(error.context(anyhow!("profile {name} does not work")));
             }
         }
         rows.push(row)?;
     }
     rows.finish_or(no_profiles)?;
-    failures.finish()
+    stop_on(failures)
 }
 
 async fn try_profile(row: &mut Checked, timeout: Duration) -> anyhow::Result<()> {

@@ -12,7 +12,7 @@ mod terminal;
 
 pub use human::{local_time, with_times};
 pub use klog_base::{count, size};
-pub use outcome::{Failures, Outcome};
+pub use outcome::{Outcome, stop_on};
 pub use partitions::{Partitions, by_topic, in_short};
 pub use progress::Progress;
 pub use rows::{Row, Rows, aligned, is_narrow, items, or_dash, set_wide, table, together};

@@ -3,38 +3,26 @@
 use serde::Serialize;
 
 use super::{ListFormat, Stdout};
-use crate::exit;
+use crate::omissions;
 use klog_base::printable_message;
 
-/// Failures, collected while the command continues.
-#[derive(Default)]
-pub struct Failures(Vec<anyhow::Error>);
-
-impl Failures {
-    /// Adds a failure.
-    pub fn add(&mut self, error: anyhow::Error) {
-        self.0.push(error);
-    }
-
-    /// Reports all failures. The last one becomes the command's error.
-    ///
-    /// # Errors
-    /// The last failure.
-    pub fn finish(mut self) -> anyhow::Result<()> {
-        let Some(last) = self.0.pop() else { return Ok(()) };
-        for failure in &self.0 {
-            exit::report(failure);
-        }
-        Err(last)
-    }
+/// Stops a command after a step with several failures. The first failure is the command's error and
+/// decides the exit code; the others become omissions.
+///
+/// # Errors
+/// If there is a failure.
+pub fn stop_on(failures: Vec<anyhow::Error>) -> anyhow::Result<()> {
+    let mut failures = failures.into_iter();
+    let first = failures.next();
+    failures.for_each(omissions::add);
+    first.map_or(Ok(()), Err)
 }
 
-/// Prints each success to stdout at once, and collects the failures.
+/// Prints each success to stdout at once. Failures belong in [`omissions`].
 pub struct Outcome {
     dry_run: bool,
     format: ListFormat,
     out: Stdout,
-    failures: Failures,
 }
 
 #[derive(Serialize)]
@@ -47,7 +35,7 @@ struct Change<'a, D> {
 impl Outcome {
     /// With `dry_run` each line says what would be done.
     pub fn new(dry_run: bool, format: ListFormat) -> Outcome {
-        Outcome { dry_run, format, out: Stdout::of(format), failures: Failures::default() }
+        Outcome { dry_run, format, out: Stdout::of(format) }
     }
 
     /// Prints a success: `would delete topic t`, `deleted topic t`, or `done` as JSON.
@@ -67,18 +55,5 @@ impl Outcome {
         self.out.buffer().extend_from_slice(line.as_bytes());
         self.out.buffer().push(b'\n');
         self.out.flush()
-    }
-
-    /// Adds a failure.
-    pub fn failed(&mut self, error: anyhow::Error) {
-        self.failures.add(error);
-    }
-
-    /// Reports all failures. The last one becomes the command's error.
-    ///
-    /// # Errors
-    /// The last failure.
-    pub fn finish(self) -> anyhow::Result<()> {
-        self.failures.finish()
     }
 }

@@ -172,7 +172,8 @@ impl SecuredNode {
         User::paste(&findings);
 
         eve.run("topics describe fine").has(0, &["fine", "cannot show sizes"]);
-        eve.run("cluster").has(0, &["online", "cannot show the controllers"]);
+        eve.run("cluster")
+            .has(1, &["online", "cannot show the controllers", "cannot check topics"]);
         eve.run("groups list").has(0, &["no groups that this user may describe"]);
         let exported = eve.run("export");
         exported.has(1, &["left out the ACLs", "left out the quotas", "configs: unmanaged"]);

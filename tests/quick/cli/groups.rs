@@ -272,7 +272,7 @@ fn offsets_of_a_deleted_topic_are_skipped_on_import() {
     let (server, _data) = with_records();
     let gone = "{\"topic\":\"gone\",\"partition\":0,\"offset\":1}\n";
     let both = format!("{gone}{{\"topic\":\"t\",\"partition\":0,\"offset\":4}}\n");
-    let said = stderr(&server.klog(["groups", "import", "g"]).write_stdin(both).assert().success());
+    let said = stderr(&server.klog(["groups", "import", "g"]).write_stdin(both).assert().code(1));
     assert!(said.contains("topic gone does not exist: skipped 1 offset"), "{said}");
     assert_eq!(committed(&server, "g"), Some(4));
     let said = stderr(&server.klog(["groups", "import", "h"]).write_stdin(gone).assert().code(1));
@@ -323,4 +323,38 @@ fn lag_is_unknown_while_a_partition_is_offline() {
         assert!(group["lag"].is_null(), "{group}");
         Some(())
     });
+}
+
+#[test]
+fn patterns_select_several_groups_or_all() {
+    let (server, _data) = with_records();
+    server.produce("u", "a\n");
+    let user = User::at(&server.address);
+    user.run("groups reset app-1 app-2 other --topic t:0 --to 1").ok();
+    user.run("groups reset app-3 --topic u --to 1").ok();
+    let groups = |line: &str| {
+        let rows = json(&server, line);
+        Vec::from_iter(rows.iter().filter_map(|row| row["group"].as_str())).join(" ")
+    };
+    assert_eq!(groups("groups list app-.*"), "app-1 app-2 app-3");
+    assert_eq!(groups("groups describe"), "app-1 app-2 app-3 other");
+    assert_eq!(groups("groups describe other app-[12] --state"), "other app-1 app-2");
+    assert_eq!(groups("groups reset app-.* --topic t:0 --to 5"), "app-1 app-2");
+    assert_eq!((committed(&server, "app-2"), committed(&server, "other")), (Some(5), Some(1)));
+    user.run("groups reset nope.* other --all-topics --to 2").has(1, &["no group matches"]);
+    assert_eq!(committed(&server, "other"), Some(2));
+    user.feed("groups import app-*", "t,0,3").ok();
+    assert_eq!(groups("groups reset app-* --all-topics --to 4"), "app-*");
+}
+
+#[test]
+fn csv_of_kafkas_script_is_imported_in_both_shapes() {
+    let (server, _data) = with_records();
+    let user = User::at(&server.address);
+    user.feed("groups import g", "t,0,3\nt,1,0\n\n").ok();
+    assert_eq!(committed(&server, "g"), Some(3));
+    let several = "\u{feff}g;t;0;4\r\nh;t;0;9\r\n";
+    user.feed("groups import g", several).has(0, &["also has offsets of h"]);
+    assert_eq!(committed(&server, "g"), Some(4));
+    user.feed("groups import copy", several).has(1, &["groups g, h, but not copy"]);
 }

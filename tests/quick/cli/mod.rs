@@ -1,6 +1,7 @@
 //! Tests of the command line: real processes, a real broker on a free port, files and pipes.
 
 mod acls;
+mod admin_omissions;
 mod apply;
 mod cluster;
 mod consume;
@@ -19,6 +20,7 @@ mod mirror_gaps;
 mod mirror_schemas;
 mod mirror_stops;
 mod missing_files;
+mod near_misses;
 mod outside_text;
 mod perf_test;
 mod produce;

@@ -323,3 +323,12 @@ fn empty_result_is_answered_with_a_command() {
         assert!(answer(&server, line).contains(command), "{line}");
     }
 }
+
+#[test]
+fn pattern_describes_the_topics_that_it_lists() {
+    let (server, _data) = fresh();
+    server.output_of(["topics", "create", "a-1", "a-2", "b"]);
+    let described = server.output_of(["topics", "describe", "a-.*", "--format", "plain"]);
+    let names = Vec::from_iter(described.lines().filter_map(|line| line.split('\t').next()));
+    assert_eq!(names, ["a-1", "a-2"]);
+}

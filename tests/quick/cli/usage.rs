@@ -185,9 +185,9 @@ fn invalid_server_of_the_environment_is_located() {
     let said = stderr(&command.env("KLOG_BOOTSTRAP_SERVERS", "localhost:1").assert().code(2));
     assert!(!said.contains("comes from"), "{said}");
     // clap would show the option as required, because the environment sets it.
-    let mut command = klog_assert(["groups", "describe"]);
+    let mut command = klog_assert(["groups", "delete"]);
     let said = stderr(&command.env("KLOG_BOOTSTRAP_SERVERS", "localhost:1").assert().code(2));
-    assert!(said.contains("usage: klog groups describe <GROUP>..."), "{said}");
+    assert!(said.contains("usage: klog groups delete <GROUP>..."), "{said}");
 }
 
 #[test]

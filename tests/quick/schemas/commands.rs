@@ -19,6 +19,8 @@ fn subject_is_registered_checked_and_deleted() {
     );
     let says =
         |script: &str, expected: &str| assert_eq!(node.shell(script), format!("{expected}\n"));
+    node.refused("klog schemas check o order.avsc", 1, &["nothing was checked"]);
+    node.refused("klog schemas config o --reset", 1, &["neither versions nor settings"]);
     says("klog schemas register o order.avsc --dry-run", "would register a new version of o");
     says("klog schemas register o order.avsc", "registered version 1 of o, with id 1");
     says(

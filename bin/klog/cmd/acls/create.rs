@@ -1,9 +1,12 @@
 //! `klog acls create`
 
+use klog_apply::acl_syntax::check_wildcards;
+
 use super::rule::{Listed, RuleArgs};
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::exit::{advise, usage};
+use crate::omissions;
 use crate::output::Outcome;
 
 /// Allow or deny a principal's access to resources
@@ -27,6 +30,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let error = usage("an ACL needs a principal, an operation and a resource");
         return Err(advise(error, "for example --allow User:alice --do read --on topic:orders"));
     }
+    acls.iter().try_for_each(check_wildcards).map_err(|error| usage(error.to_string()))?;
     // Plug-ins of Apache Kafka make principals of other types.
     if let Some(mismatch) = acls[0].principal.mismatch() {
         tracing::warn!("{mismatch}");
@@ -36,15 +40,15 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         for acl in &acls {
             outcome.done(Listed::from(acl), acl.to_string(), String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     let admin = admin(&args.common).await?;
     let created = admin.create_acls(&acls).await.map_err(explain)?;
     for (acl, created) in acls.iter().zip(created) {
         match created {
             Ok(()) => outcome.done(Listed::from(acl), String::new(), format!("created: {acl}"))?,
-            Err(error) => outcome.failed(explain(error).context("cannot create the ACL")),
+            Err(error) => omissions::add(explain(error).context("cannot create the ACL")),
         }
     }
-    outcome.finish()
+    Ok(())
 }

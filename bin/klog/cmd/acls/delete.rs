@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use klog_auth::Acl;
+use klog_auth::{Acl, AclFilter, PatternFilter};
 
 use super::rule::{Listed, RuleArgs};
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::{advise, usage};
+use crate::omissions;
 use crate::output::Outcome;
 
 /// Delete ACLs
@@ -35,17 +36,22 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let mut found = BTreeSet::new();
     for filter in &filters {
-        found.extend(admin.list_acls(filter).await.map_err(explain)?);
+        let matching = admin.list_acls(filter).await.map_err(explain)?;
+        if matching.is_empty() {
+            let error = anyhow::anyhow!("no ACL matches{}", options_of(filter));
+            omissions::add(advise(error, "`klog acls list` shows all"));
+        }
+        found.extend(matching);
     }
     if found.is_empty() {
-        return Err(advise(anyhow::anyhow!("no ACL matches"), "`klog acls list` shows all"));
+        return Ok(());
     }
     let mut outcome = Outcome::new(args.destroy.change.dry_run, args.common.format);
     if args.destroy.change.dry_run {
         for acl in &found {
             outcome.done(Listed::from(acl), format!("delete: {acl}"), String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     let all = found.iter().map(Acl::to_string).collect::<Vec<_>>().join("\n  ");
     args.destroy.confirm(&format!("delete\n  {all}\n{} ACLs", found.len())).await?;
@@ -53,11 +59,22 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     for result in admin.delete_acls(&filters).await.map_err(explain)? {
         match result {
             Ok(acls) => deleted.extend(acls),
-            Err(error) => outcome.failed(explain(error).context("cannot delete ACLs")),
+            Err(error) => omissions::add(explain(error).context("cannot delete ACLs")),
         }
     }
     for acl in &deleted {
         outcome.done(Listed::from(acl), String::new(), format!("deleted: {acl}"))?;
     }
-    outcome.finish()
+    Ok(())
+}
+
+/// The options in which the filters of one command differ.
+fn options_of(filter: &AclFilter) -> String {
+    let mut text = filter.operation.map_or(String::new(), |it| format!(" --do {}", it.word()));
+    if let (Some(resource), PatternFilter::Only(pattern), Some(name)) =
+        (filter.resource, filter.pattern, &filter.name)
+    {
+        text += &format!(" --on {}", klog_auth::target(resource, pattern, name));
+    }
+    text
 }

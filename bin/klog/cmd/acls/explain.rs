@@ -9,12 +9,17 @@ use klog_auth::{
     Verdict,
 };
 use klog_client::{Admin, ConfigResource};
+use klog_survey::settings;
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::exit::{advise, usage};
+use crate::omissions;
 use crate::output::{Row, Rows};
+
+const SUPER_USERS: &str = "super.users";
+const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
 
 /// Explain whether a principal may do something, and which rule decides
 #[derive(clap::Args, Debug)]
@@ -76,7 +81,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     // No ACL is for this address.
     let address = args.host.unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
     let client = Client { principal: &args.principal, address };
-    let keys = broker_keys(&admin).await;
+    let keys = broker_keys(&admin).await?;
     let is_super =
         keys.super_users.split(';').any(|user| user.trim() == args.principal.to_string());
     let (allowed, rule) = match index.decide(client, args.operation, *resource, name) {
@@ -88,6 +93,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
         Verdict::NoAcl => (false, "no ACL names the resource".into()),
     };
+    if !allowed && keys.are_hidden {
+        omissions::add(anyhow::anyhow!(
+            "cannot check {SUPER_USERS} and {ALLOW_WITHOUT_ACLS}, which may allow this: the broker does not show them to this user"
+        ));
+    }
     let mut rows = Rows::new(args.common.format);
     rows.push(Explained {
         principal: args.principal.to_string(),
@@ -104,26 +114,21 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
 struct Keys {
     super_users: String,
     allow_without_acls: bool,
+    /// The user may not read the keys, or the broker hides their values.
+    are_hidden: bool,
 }
 
-/// The defaults for a client that may not describe the broker, or a broker that hides the keys.
-async fn broker_keys(admin: &Admin) -> Keys {
-    let cluster = admin.describe_cluster().await.ok();
-    let Some(broker) = cluster.and_then(|cluster| cluster.brokers.first().map(|broker| broker.id))
+async fn broker_keys(admin: &Admin) -> anyhow::Result<Keys> {
+    let brokers = admin.describe_cluster().await.map_err(explain)?.brokers;
+    let broker = brokers.first().map(|broker| ConfigResource::Broker(Some(broker.id)));
+    let Some(Ok(configs)) = settings::configs(admin, broker.into_iter()).await.into_values().next()
     else {
-        return Keys::default();
+        return Ok(Keys { are_hidden: true, ..Keys::default() });
     };
-    let described = admin.describe_configs(&[ConfigResource::Broker(Some(broker))], false).await;
-    let found = described.unwrap_or_default().into_iter().filter_map(|(_, configs)| configs.ok());
-    let mut keys = Keys::default();
-    for config in found.flatten() {
-        match (config.name.as_str(), config.value) {
-            ("super.users", Some(users)) => keys.super_users = users,
-            ("allow.everyone.if.no.acl.found", Some(value)) => {
-                keys.allow_without_acls = value == "true"
-            }
-            _ => {}
-        }
-    }
-    keys
+    let is_decisive = |name: &str| name == SUPER_USERS || name == ALLOW_WITHOUT_ACLS;
+    Ok(Keys {
+        super_users: settings::value(&configs, SUPER_USERS).unwrap_or_default().to_owned(),
+        allow_without_acls: settings::value(&configs, ALLOW_WITHOUT_ACLS) == Some("true"),
+        are_hidden: configs.iter().any(|it| it.sensitive && is_decisive(&it.name)),
+    })
 }

@@ -6,8 +6,10 @@ use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use klog_apply::{ApplyError, Manifest, Plan, Problem, UnmanagedConfig, ValueParsers, Work};
-use klog_base::{Order as _, decode_text};
+use klog_apply::{
+    ApplyError, IdleExclusion, Manifest, Plan, Problem, UnmanagedConfig, ValueParsers, Work,
+};
+use klog_base::{Order as _, decode_text, quoted};
 use klog_client::Admin;
 
 use crate::admin_args::{self, Common, Destroy};
@@ -15,7 +17,8 @@ use crate::connect::explain;
 use crate::exit::{advise, usage};
 use crate::logging::{LogArgs, wants_progress};
 use crate::moves::resize;
-use crate::output::{Failures, count, note};
+use crate::omissions;
+use crate::output::{count, note, stop_on};
 use crate::survey::with_spinner;
 use crate::values::{config_value, rate, size, whole_name};
 
@@ -145,12 +148,13 @@ async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow
     if !plan.problems.is_empty() {
         return Err(refusal(plan.problems));
     }
+    check_exclusions(&plan)?;
     let dry_run = args.destroy.change.dry_run;
     if !plan.steps.is_empty() {
         note(format!("changes in cluster {}:", plan.cluster_id));
     }
     lines::print(&plan.steps, dry_run, args.common.format)?;
-    plan.skipped.iter().for_each(|skipped| note(format!("skipped {skipped}")));
+    plan.skipped.iter().for_each(|it| omissions::add(anyhow::anyhow!("skipped {it}")));
     if plan.kept > 0 {
         let kept = count(plan.kept, "item");
         note(format!("the cluster has {kept} that the files lack; --prune deletes them"));
@@ -173,12 +177,22 @@ async fn apply(args: &Args, manifest: &Manifest, shows_progress: bool) -> anyhow
         with_spinner(shows_progress, "verifying", verifying).await.map_err(explain_apply)?;
         note(format!("{changes} applied"));
     }
-    if plan.skipped.is_empty() {
-        return Ok(());
+    Ok(())
+}
+
+/// Refuses a plan that deletes a topic which an exclusion seems to mean.
+fn check_exclusions(plan: &Plan) -> anyhow::Result<()> {
+    for IdleExclusion { pattern, near_miss } in &plan.idle_exclusions {
+        let idle = format!("the exclusion {} matches no topic", quoted(pattern));
+        if let Some(topic) = near_miss {
+            let error =
+                anyhow::anyhow!("{idle}, and --prune would delete {topic}; nothing was changed");
+            let hint = "an exclusion is a regular expression for whole names, such as 'connect-.*|audit'; remove it to delete the topic";
+            return Err(advise(error, hint));
+        }
+        note(idle);
     }
-    let error =
-        anyhow::anyhow!("skipped {} for missing permissions", count(plan.skipped.len(), "item"));
-    Err(advise(error, "`klog acls create` grants permissions"))
+    Ok(())
 }
 
 async fn execute(
@@ -190,14 +204,14 @@ async fn execute(
     let mut done = 0;
     for (alike, work) in klog_apply::batches(plan) {
         let results = with_spinner(shows_progress, "applying", take(admin, args, work)).await;
-        let mut failures = Failures::default();
+        let mut failures = Vec::new();
         for (step, result) in alike.iter().zip(results) {
             match result {
                 Ok(()) => done += step.lines.len(),
-                Err(error) => failures.add(error.context(format!("cannot {}", step.summary()))),
+                Err(error) => failures.push(error.context(format!("cannot {}", step.summary()))),
             }
         }
-        failures.finish().inspect_err(|_| {
+        stop_on(failures).inspect_err(|_| {
             let all = count(plan.changes(), "change");
             note(format!("stopped after {done} of {all}; the same command continues"));
         })?;
@@ -215,8 +229,7 @@ async fn take(admin: &Admin, args: &Args, work: Work<'_>) -> Vec<anyhow::Result<
             let mut results = Vec::new();
             for (topic, replicas) in topics {
                 results.push(
-                    resize(admin, topic, (replicas, args.throttle), false, args.common.format)
-                        .await,
+                    resize(admin, topic, (replicas, args.throttle), false, &args.common).await,
                 );
             }
             results

@@ -90,7 +90,11 @@ async fn look(common: &Common, node: i32) -> anyhow::Result<Vec<Outage>> {
         let error = anyhow!("there is no node with the id {node}");
         return Err(advise(error, "`klog cluster` shows all nodes"));
     }
-    outages(&klog_client::Admin::new(&client), &survey, node).await.map_err(explain)
+    let admin = klog_client::Admin::new(&client);
+    if !admin.sees_all_topics().await.map_err(explain)? {
+        anyhow::bail!("cannot check the partitions without the permission to describe all topics");
+    }
+    outages(&admin, &survey, node).await.map_err(explain)
 }
 
 fn describe(node: i32, found: &[Outage]) -> String {

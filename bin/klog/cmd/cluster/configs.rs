@@ -2,15 +2,14 @@
 
 use anyhow::Context as _;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
-use klog_config::{BrokerConfig, nearest};
 use klog_survey::settings;
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise, usage};
-use crate::output::{ListFormat, Outcome, Row, Rows, message, note, or_dash};
-use crate::values;
+use crate::output::{ListFormat, Outcome, Row, Rows, note, or_dash};
+use crate::{config_keys, values};
 
 /// Show the configs of the nodes; change them while they run
 ///
@@ -87,7 +86,6 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         return Err(usage("nothing to change")).hint("-c KEY=VALUE or --unset KEY");
     }
     let admin = admin(&args.common).await?;
-    args.set.iter().for_each(|(key, _)| warn_of_typo(key));
     if let Some(node) = args.node {
         check_node(&admin, node).await?;
     }
@@ -98,7 +96,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     change(&admin, args.node, &changes, args.change.dry_run, args.common.format).await
 }
 
-/// Names the changes that delete records, and asks on a terminal.
+/// Refuses mistyped keys, names the changes that delete records, and asks on a terminal.
 async fn confirm(
     admin: &Admin,
     args: &Args,
@@ -106,6 +104,9 @@ async fn confirm(
 ) -> anyhow::Result<()> {
     let found = settings::configs(admin, [ConfigResource::Broker(args.node)].into_iter()).await;
     let configs = found.into_values().flatten().next().unwrap_or_default();
+    for (key, to) in changes {
+        config_keys::check_for_broker(key, to.is_none(), &configs)?;
+    }
     let mut risky = Vec::new();
     for (key, to) in changes {
         if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref()) {
@@ -118,17 +119,6 @@ async fn confirm(
     }
     let consent = Destroy { change: args.change.clone(), yes: args.yes };
     consent.confirm(&format!("change {}", risky.join(", "))).await
-}
-
-/// Brokers accept any name, because plugins have configs of their own.
-fn warn_of_typo(key: &str) {
-    let names = BrokerConfig::known_names();
-    if !names.contains(&key)
-        && !key.starts_with("listener.name.")
-        && let Some(known) = nearest(key, names.into_iter())
-    {
-        message(format!("neither klog nor Kafka has a config {key}: did you mean {known}?"));
-    }
 }
 
 /// Only a running broker tells and changes its configs.
@@ -234,5 +224,5 @@ async fn change(
         let done = ClusterConfigChange { node, change, key, value: value.as_deref() };
         outcome.done(done, format!("{what} for {place}"), format!("{what} for {place}"))?;
     }
-    outcome.finish()
+    Ok(())
 }

@@ -5,7 +5,8 @@ use serde::Serialize;
 
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
-use crate::output::{Failures, Row, Rows, or_dash, size};
+use crate::omissions;
+use crate::output::{Row, Rows, or_dash, size};
 
 /// Show the log directories of all running brokers, and how full they are
 #[derive(clap::Args, Debug)]
@@ -79,20 +80,19 @@ impl Row for Disk {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let (mut rows, mut failures) = (Rows::new(args.common.format), Failures::default());
+    let mut rows = Rows::new(args.common.format);
     for node in admin.describe_cluster().await.map_err(explain)?.brokers.iter().map(|it| it.id) {
         match admin.describe_log_dirs_of(node).await {
-            Err(error) => failures.add(explain(error).context(format!("cannot ask node {node}"))),
+            Err(error) => omissions::add(explain(error).context(format!("cannot ask node {node}"))),
             Ok(dirs) => {
                 for disk in dirs.into_iter().map(Disk::of) {
                     if disk.is_bad() {
-                        failures.add(anyhow::anyhow!("{} of node {node} has failed", disk.path));
+                        omissions::add(anyhow::anyhow!("{} of node {node} has failed", disk.path));
                     }
                     rows.push(disk)?;
                 }
             }
         }
     }
-    rows.finish()?;
-    failures.finish()
+    rows.finish()
 }

@@ -10,7 +10,9 @@ use crate::admin_args::{Common, Destroy, admin};
 use crate::cluster::{self, Partition};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Failures, Row, Rows, count, note, or_dash};
+use crate::hidden;
+use crate::omissions;
+use crate::output::{Row, Rows, count, note, or_dash};
 use crate::selection::{Selected, selected};
 
 /// Give partitions back to their preferred leaders, or an offline one to any replica
@@ -62,18 +64,17 @@ impl Row for Election {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let mut failures = Failures::default();
-    let plan = plan(&admin, &args, &mut failures).await?;
+    let plan = plan(&admin, &args).await?;
     let mut rows = Rows::new(args.common.format);
     plan.iter().try_for_each(|election| rows.push(election.clone()))?;
     rows.finish()?;
     let partitions = count(plan.len(), "partition");
     if plan.is_empty() || args.destroy.change.dry_run {
         match plan.is_empty() {
-            true => note("no partition needs an election"),
+            true => note("no partition gets another leader"),
             false => note(format!("{partitions} would get another leader")),
         }
-        return failures.finish();
+        return Ok(());
     }
     if args.unclean {
         args.destroy.confirm(&format!("give up these records of {partitions}")).await?;
@@ -89,33 +90,33 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     for ((topic, number), result) in elected.map_err(explain)? {
         match result {
             Err(error) if error.code() != Some(ErrorCode::ElectionNotNeeded) => {
-                failures.add(explain(error).context(format!("no leader for {topic}[{number}]")));
+                omissions::add(explain(error).context(format!("no leader for {topic}[{number}]")));
             }
             _ => done += 1,
         }
     }
     note(format!("{} got another leader", count(done, "partition")));
-    failures.finish()
+    Ok(())
 }
 
-async fn plan(
-    admin: &Admin,
-    args: &Args,
-    failures: &mut Failures,
-) -> anyhow::Result<Vec<Election>> {
+async fn plan(admin: &Admin, args: &Args) -> anyhow::Result<Vec<Election>> {
     let names: Vec<TopicName> = match &args.topic {
         Some(Selected { topic, partitions }) => {
             // Refuses a topic or partition that does not exist.
             cluster::partitions_of(admin, topic, partitions).await?;
             vec![topic.clone()]
         }
-        None => admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name).collect(),
+        None => {
+            hidden::omit_topics(admin, "elect leaders for").await?;
+            admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name).collect()
+        }
     };
     let brokers = admin.describe_cluster().await.map_err(explain)?.brokers;
     let running: Vec<i32> = brokers.iter().map(|broker| broker.id).collect();
     let topics =
         if names.is_empty() { Vec::new() } else { cluster::describe(admin, &names).await? };
     let mut plan = Vec::new();
+    let mut out_of_sync = Vec::new();
     for topic in &topics {
         for partition in &topic.partitions {
             let key = (topic.name.clone(), partition.partition);
@@ -123,16 +124,19 @@ async fn plan(
                 _ if args.topic.as_ref().is_some_and(|wanted| !wanted.has(&key)) => continue,
                 (true, Some(_)) => continue,
                 (true, None) => match longest(admin, &key, partition, &running).await {
-                    Some((broker, end)) => (broker, Some(end)),
-                    None => {
-                        let error = anyhow::anyhow!("no replica of {}[{}] runs", key.0, key.1);
-                        failures.add(advise(error, "`klog cluster` shows its nodes"));
+                    Ok((broker, end)) => (broker, Some(end)),
+                    Err(error) => {
+                        omissions::add(advise(error, "`klog cluster` shows its nodes"));
                         continue;
                     }
                 },
                 (false, leader) => match partition.replicas.first().copied() {
                     Some(first) if leader != Some(first) && partition.isr.contains(&first) => {
                         (first, None)
+                    }
+                    Some(first) if leader != Some(first) => {
+                        out_of_sync.push(format!("{}[{}]", key.0, key.1));
+                        continue;
                     }
                     _ => continue,
                 },
@@ -149,6 +153,12 @@ async fn plan(
             });
         }
     }
+    if let Some(first) = out_of_sync.first() {
+        let partitions = count(out_of_sync.len(), "partition");
+        let error =
+            anyhow::anyhow!("the preferred leader is not in sync in {partitions}, such as {first}");
+        omissions::add(advise(error, "`klog cluster --wait` waits until all replicas are in sync"));
+    }
     Ok(plan)
 }
 
@@ -158,7 +168,7 @@ async fn longest(
     (topic, number): &Partition,
     partition: &PartitionDescription,
     running: &[i32],
-) -> Option<(i32, i64)> {
+) -> anyhow::Result<(i32, i64)> {
     let mut ends = Vec::new();
     for broker in partition
         .replicas
@@ -167,6 +177,11 @@ async fn longest(
     {
         match admin.end_of_replica(*broker, topic, *number).await {
             Ok(end) => ends.push((*broker, end)),
+            // This replica may be the longest one.
+            Err(error) if error.code().is_none() => {
+                let context = format!("cannot ask node {broker} for the end of {topic}[{number}]");
+                return Err(explain(error).context(context));
+            }
             Err(error) => {
                 tracing::warn!("node {broker} does not report its log end offset: {error}")
             }
@@ -174,7 +189,8 @@ async fn longest(
     }
     // A running broker whose replica is offline has lost it, and begins an empty one.
     let lost = partition.offline.iter().find(|id| running.contains(id)).map(|id| (*id, 0));
-    ends.into_iter().min_by_key(|(_, end)| Reverse(*end)).or(lost)
+    let longest = ends.into_iter().min_by_key(|(_, end)| Reverse(*end)).or(lost);
+    longest.ok_or_else(|| anyhow::anyhow!("no replica of {topic}[{number}] runs"))
 }
 
 /// Makes the chosen replicas the first ones, or restores their order.

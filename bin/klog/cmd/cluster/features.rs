@@ -9,6 +9,7 @@ use serde::Serialize;
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise, usage};
+use crate::omissions;
 use crate::output::{ListFormat, Outcome, Row, Rows, or_dash};
 
 /// Show the levels of the cluster's features; change them
@@ -87,7 +88,8 @@ async fn features(admin: &Admin) -> anyhow::Result<BTreeMap<String, Feature>> {
         match admin.describe_features_of(broker.id).await {
             Ok(features) => of_brokers.push(features),
             Err(error) => {
-                tracing::warn!("node {} does not report its features: {error}", broker.id)
+                let context = format!("node {} does not report its features", broker.id);
+                omissions::add(explain(error).context(context));
             }
         }
     }
@@ -166,5 +168,5 @@ async fn set(
             format!("set {name}={level} (was {was})"),
         )?;
     }
-    outcome.finish()
+    Ok(())
 }

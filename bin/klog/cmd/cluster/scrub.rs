@@ -15,7 +15,7 @@ use crate::connect::explain;
 use crate::exit::advise;
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::{Progress, Row, Rows, count};
-use crate::values;
+use crate::{hidden, values};
 
 /// A replica may need so long to get what its leader has committed.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -69,10 +69,14 @@ impl Row for Finding {
 
 pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
+    if args.names.is_empty() {
+        hidden::omit_topics(&admin, "check").await?;
+    }
     let names = match args.names.is_empty() {
         true => admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name).collect(),
         false => args.names,
     };
+    anyhow::ensure!(!names.is_empty(), "nothing was checked: the cluster shows no topic");
     let topics = cluster::describe(&admin, &names).await?;
     let mut rows = Rows::new(args.common.format);
     let (mut partitions, mut found) = (0, 0);

@@ -12,6 +12,7 @@ use crate::admin_args::{self, Common};
 use crate::cluster::note_withheld;
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::hidden;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
 use crate::survey::advised;
 
@@ -151,7 +152,8 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     if voters % 2 == 0 {
         note(format!("{voters} voters survive no more losses than {}", voters - 1));
     }
-    error.map_or(Ok(()), Err)
+    error.map_or(Ok(()), Err)?;
+    hidden::omit_topics(&Admin::new(&client), "check").await
 }
 
 /// An interrupted `klog cluster remove` leaves its node cordoned.

@@ -6,6 +6,7 @@ use klog_remote::catalog::FoundTopic;
 use serde::Serialize;
 
 use super::Args;
+use crate::omissions;
 use crate::output::{Outcome, count, note};
 
 #[derive(Serialize)]
@@ -36,7 +37,7 @@ pub async fn rebuild(args: &Args, partitions: &[(FoundTopic, i32)]) -> anyhow::R
                 continue;
             }
             Err(error) => {
-                outcome.failed(error.context(format!("cannot repair {topic}-{partition}")));
+                omissions::add(error.context(format!("cannot repair {topic}-{partition}")));
                 continue;
             }
         };
@@ -49,13 +50,13 @@ pub async fn rebuild(args: &Args, partitions: &[(FoundTopic, i32)]) -> anyhow::R
         let done = RebuiltManifest { topic, partition, change, earliest, end, found_segments };
         outcome.done(done, format!("rebuild {what}"), format!("rebuilt {what}"))?;
         for error in unreadable {
-            outcome.failed(anyhow!(error).context(format!("{topic}-{partition} lacks a segment")));
+            omissions::add(anyhow!(error).context(format!("{topic}-{partition} lacks a segment")));
         }
         for offsets in cut_off {
-            outcome.failed(anyhow!(
+            omissions::add(anyhow!(
                 "{topic}-{partition} lacks the offsets {offsets:?}, because a later segment is gone; their objects stay until retention.ms is over"
             ));
         }
     }
-    outcome.finish()
+    Ok(())
 }

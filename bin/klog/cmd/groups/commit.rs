@@ -1,4 +1,4 @@
-//! Commits offsets for a group, clamped to the logs, and prints each change.
+//! Commits offsets for groups, clamped to the logs, and prints each change.
 
 use klog_base::ErrorCode;
 use klog_base::quoted;
@@ -10,7 +10,8 @@ use super::share;
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
+use crate::omissions;
+use crate::output::{ListFormat, Row, Rows, note, or_dash};
 use crate::queue;
 
 /// The change of one committed offset.
@@ -101,6 +102,15 @@ pub async fn idle_offsets(admin: &Admin, group: &str) -> anyhow::Result<GroupOff
     share::offsets(admin, group, true).await.map_err(explain)
 }
 
+/// The new offsets of a group.
+pub struct Plan {
+    pub group: String,
+    pub before: GroupOffsets,
+    pub wanted: GroupOffsets,
+    pub ends: LogEnds,
+}
+
+#[derive(Clone, Copy)]
 pub struct How {
     /// A new group becomes a share group.
     pub share: bool,
@@ -108,67 +118,65 @@ pub struct How {
     pub format: ListFormat,
 }
 
-/// Commits the `wanted` offsets, clamped to the logs, and prints the changes. With `dry_run` it
-/// only prints them.
+/// Commits the wanted offsets, clamped to the logs, and prints the changes. With `dry_run` it only
+/// prints them. Refused groups and offsets are omissions.
 ///
 /// # Errors
-/// If the coordinator does not answer, or refuses an offset. The other offsets are committed then.
-pub async fn commit(
-    admin: &Admin,
-    group: &str,
-    ends: &LogEnds,
-    before: &GroupOffsets,
-    wanted: GroupOffsets,
-    How { share, dry_run, format }: How,
-) -> anyhow::Result<()> {
-    let is_share = share::is_share_group(admin, group).await;
-    if share && !is_share && !before.is_empty() {
-        return Err(advise(anyhow::anyhow!("{group} is not a share group"), "choose another name"));
-    }
-    let partitions: Vec<Partition> = wanted.keys().cloned().collect();
-    let wanted: GroupOffsets = wanted
-        .into_iter()
-        .map(|(partition, offset)| {
-            let clamped = ends.clamp(&partition, offset);
-            (partition, clamped)
-        })
-        .collect();
-    let change = |partition: &Partition| {
-        let to = wanted.get(partition)?.offset;
-        Some(OffsetChange {
-            group: group.to_owned(),
-            topic: partition.0.to_string(),
-            partition: partition.1,
-            from: before.get(partition).map(|committed| committed.offset),
-            to,
-            lag: ends.of(partition).1 - to,
-            dry_run,
-        })
-    };
-    let (mut rows, mut failures) = (Rows::new(format), Failures::default());
-    if dry_run {
-        partitions.iter().filter_map(change).try_for_each(|change| rows.push(change))?;
-        rows.finish()?;
-        note("nothing was committed, because of --dry-run");
-        return Ok(());
-    }
-    if share || is_share {
-        if !is_share {
-            queue::set_defaults(admin, group, &queue::DEFAULTS).await;
-        }
-        let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
-        admin.alter_share_offsets(group, &starts).await.map_err(explain)?;
-        partitions.iter().filter_map(change).try_for_each(|change| rows.push(change))?;
-        return rows.finish();
-    }
-    for (partition, result) in admin.alter_group_offsets(group, &wanted).await.map_err(explain)? {
-        match result {
-            Ok(()) => change(&partition).map_or(Ok(()), |change| rows.push(change))?,
-            Err(error) => failures.add(refused(group, &partition, error)),
+/// If stdout cannot be written.
+pub async fn commit(admin: &Admin, plans: Vec<Plan>, how: How) -> anyhow::Result<()> {
+    let mut rows = Rows::new(how.format);
+    for plan in plans {
+        match commit_group(admin, plan, how).await {
+            Ok(changes) => changes.into_iter().try_for_each(|change| rows.push(change))?,
+            Err(error) => omissions::add(error),
         }
     }
     rows.finish()?;
-    failures.finish()
+    if how.dry_run {
+        note("nothing was committed, because of --dry-run");
+    }
+    Ok(())
+}
+
+async fn commit_group(
+    admin: &Admin,
+    Plan { group, before, wanted, ends }: Plan,
+    How { share, dry_run, .. }: How,
+) -> anyhow::Result<Vec<OffsetChange>> {
+    let is_share = share::is_share_group(admin, &group).await;
+    if share && !is_share && !before.is_empty() {
+        return Err(advise(anyhow::anyhow!("{group} is not a share group"), "choose another name"));
+    }
+    let clamp = |(partition, offset)| {
+        let clamped = ends.clamp(&partition, offset);
+        (partition, clamped)
+    };
+    let mut wanted: GroupOffsets = wanted.into_iter().map(clamp).collect();
+    if !dry_run && (share || is_share) {
+        if !is_share {
+            queue::set_defaults(admin, &group, &queue::DEFAULTS).await;
+        }
+        let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
+        admin.alter_share_offsets(&group, &starts).await.map_err(explain)?;
+    } else if !dry_run {
+        let results = admin.alter_group_offsets(&group, &wanted).await.map_err(explain)?;
+        for (partition, result) in results {
+            if let Err(error) = result {
+                wanted.remove(&partition);
+                omissions::add(refused(&group, &partition, error));
+            }
+        }
+    }
+    let change = |(partition, to): (&Partition, &CommittedOffset)| OffsetChange {
+        group: group.clone(),
+        topic: partition.0.to_string(),
+        partition: partition.1,
+        from: before.get(partition).map(|committed| committed.offset),
+        to: to.offset,
+        lag: ends.of(partition).1 - to.offset,
+        dry_run,
+    };
+    Ok(wanted.iter().map(change).collect())
 }
 
 fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> anyhow::Error {

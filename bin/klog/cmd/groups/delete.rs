@@ -9,6 +9,7 @@ use super::refusal;
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::Outcome;
 
 /// Delete groups without members, and their committed offsets
@@ -41,18 +42,18 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     for group in args.groups.iter().filter(|group| seen.insert(*group)) {
         match check_idle(&admin, group, listed.get(group.as_str()).copied()).await {
             Ok(()) => idle.push(group.clone()),
-            Err(error) => outcome.failed(error),
+            Err(error) => omissions::add(error),
         }
     }
     if idle.is_empty() {
-        return outcome.finish();
+        return Ok(());
     }
     if dry_run {
         for group in &idle {
             let would = format!("delete group {group} with its committed offsets");
             outcome.done(deleted(group), would, String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     args.destroy.confirm(&format!("delete {} with all offsets", idle.join(", "))).await?;
     for (group, deletion) in admin.delete_groups(&idle).await {
@@ -62,11 +63,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             }
             Err(error) => {
                 let error = explain(error).context(format!("cannot delete group {group}"));
-                outcome.failed(error);
+                omissions::add(error);
             }
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
 /// Fails if the group does not exist or has members.

@@ -11,6 +11,7 @@ use crate::admin_args::{Common, Destroy, admin};
 use crate::cluster::Partition;
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::{Outcome, count};
 use crate::selection::{Selected, selected};
 
@@ -46,19 +47,23 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     }
     let mut committed = share::offsets(&admin, group, false).await.map_err(explain)?;
     let all = committed.clone();
-    for topic in &args.topic {
-        if !committed.keys().any(|partition| topic.has(partition)) {
-            let topic = &topic.topic;
-            let error = anyhow::anyhow!("group {group} has no committed offsets of topic {topic}");
-            outcome.failed(advise(
-                error,
-                format!("`klog groups describe {word}` shows all", word = quoted(group)),
-            ));
+    for Selected { topic, partitions } in &args.topic {
+        let mut missing = Vec::new();
+        if committed.keys().all(|(name, _)| name != topic) {
+            missing.push(format!("topic {topic}"));
+        } else {
+            let absent = partitions.iter().filter(|it| !all.contains_key(&(topic.clone(), **it)));
+            missing.extend(absent.map(|partition| format!("topic {topic}, partition {partition}")));
+        }
+        for what in missing {
+            let error = anyhow::anyhow!("group {group} has no committed offsets of {what}");
+            let hint = format!("`klog groups describe {}` shows all", quoted(group));
+            omissions::add(advise(error, hint));
         }
     }
     committed.retain(|partition, _| args.topic.iter().any(|topic| topic.has(partition)));
     if committed.is_empty() {
-        return outcome.finish();
+        return Ok(());
     }
     if !dry_run {
         let offsets = count(committed.len(), "offset");
@@ -73,7 +78,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         for (partition, deletion) in deletions {
             if let Err(error) = deletion {
                 committed.remove(&partition);
-                outcome.failed(refused(group, &partition, error));
+                omissions::add(refused(group, &partition, error));
             }
         }
     }
@@ -89,7 +94,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         };
         outcome.done(change, format!("delete {what}"), format!("deleted {what}"))?;
     }
-    outcome.finish()
+    Ok(())
 }
 
 fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> anyhow::Error {

@@ -2,9 +2,10 @@
 
 use klog_client::{Admin, GroupDescription};
 
-use super::{members, offsets, refusal, state};
+use super::{matching, members, offsets, refusal, state};
 use crate::admin_args::{Common, client};
-use crate::output::Failures;
+use crate::omissions;
+use crate::output::note;
 
 /// Show offsets and lag, members, or the state of groups
 #[derive(clap::Args, Debug)]
@@ -15,10 +16,10 @@ use crate::output::Failures;
 
 Examples:
   klog groups describe billing
-  klog groups describe billing audit --members --format json")]
+  klog groups describe billing 'audit-.*' --members --format json")]
 pub struct Args {
-    /// The groups
-    #[arg(required = true, value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    /// The groups, or regular expressions with *, +, ?, | or [ [default: all]
+    #[arg(value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     groups: Vec<String>,
     /// Show the members and their assignments
     ///
@@ -39,11 +40,20 @@ pub struct Args {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let client = client(&args.common.client).await?;
     let admin = Admin::new(&client);
-    let (mut found, mut failures) = (Vec::<GroupDescription>::new(), Failures::default());
-    for (group, described) in admin.describe_groups(&args.groups).await {
+    let names = if args.groups.is_empty() {
+        matching::all(&admin).await?
+    } else {
+        let groups = matching::resolve(&admin, &args.groups).await?;
+        [groups.named, groups.matched].concat()
+    };
+    if names.is_empty() && args.groups.is_empty() {
+        note(super::none_seen(&admin).await);
+    }
+    let mut found: Vec<GroupDescription> = Vec::new();
+    for (group, described) in admin.describe_groups(&names).await {
         match described {
             Ok(described) => found.push(described),
-            Err(error) => failures.add(refusal::refused(&admin, &group, error).await),
+            Err(error) => omissions::add(refusal::refused(&admin, &group, error).await),
         }
     }
     let format = args.common.format;
@@ -52,7 +62,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     } else if args.state {
         state::print(&found, format)?;
     } else {
-        offsets::print(&client, &found, format, &mut failures).await?;
+        offsets::print(&client, &found, format).await?;
     }
-    failures.finish()
+    Ok(())
 }

@@ -5,24 +5,28 @@ use std::collections::BTreeSet;
 use klog_base::TopicName;
 use klog_client::{Admin, GroupOffsets};
 
-use super::commit::{self, How, LogEnds};
+use super::commit::{self, How, LogEnds, Plan};
 use super::offset_line;
 use crate::admin_args::{Change, Common, admin};
 use crate::cluster::Partition;
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::count;
 
-/// Commit offsets from JSON lines on stdin
+/// Commit offsets from JSON lines or Kafka's CSV on stdin
 #[derive(clap::Args, Debug)]
 #[command(
     after_long_help = "A line of stdin is {\"topic\",\"partition\",\"offset\"}, with optional \"leader_epoch\" and \"metadata\".
 klog ignores other fields, so the offsets of one group can be imported into another.
-klog checks all lines before the first commit, and skips topics that do not exist with a warning.
+The CSV of `kafka-consumer-groups --reset-offsets --export` has [GROUP,]TOPIC,PARTITION,OFFSET. From a
+file with several groups, klog takes the rows of GROUP.
+klog checks all lines before the first commit. It skips topics that do not exist, and then exits with 1.
 The group must have no members. The output is that of `klog groups reset`.
 
 Examples:
   klog groups import billing < billing.jsonl
+  klog groups import billing < offsets.csv
   klog groups export billing | klog groups import billing-copy --dry-run"
 )]
 pub struct Args {
@@ -39,7 +43,7 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
-    let (mut wanted, is_share) = read_stdin().await?;
+    let (mut wanted, is_share) = read_stdin(args.group.clone()).await?;
     if wanted.is_empty() {
         anyhow::bail!("stdin has no offsets");
     }
@@ -50,7 +54,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let ends = LogEnds::find(&admin, &partitions).await?;
     let share = args.share || is_share;
     let how = How { share, dry_run: args.change.dry_run, format: args.common.format };
-    commit::commit(&admin, &args.group, &ends, &before, wanted, how).await
+    commit::commit(&admin, vec![Plan { group: args.group, before, wanted, ends }], how).await
 }
 
 /// Removes offsets of deleted topics: an export may be older than the deletion.
@@ -68,16 +72,16 @@ async fn skip_missing_topics(admin: &Admin, wanted: &mut GroupOffsets) -> anyhow
         let before = wanted.len();
         wanted.retain(|(name, _), _| name != topic);
         let skipped = count(before - wanted.len(), "offset");
-        tracing::warn!("topic {topic} does not exist: skipped {skipped}");
+        omissions::add(anyhow::anyhow!("topic {topic} does not exist: skipped {skipped}"));
     }
     Ok(())
 }
 
 /// Reads stdin in its own thread, so that Ctrl-C ends the command meanwhile.
-async fn read_stdin() -> anyhow::Result<(GroupOffsets, bool)> {
+async fn read_stdin(group: String) -> anyhow::Result<(GroupOffsets, bool)> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name("stdin".into()).spawn(move || {
-        let _ = sender.send(offset_line::read_all(std::io::stdin().lock()));
+        let _ = sender.send(offset_line::read_all(std::io::stdin().lock(), &group));
     })?;
     receiver.await?
 }

@@ -6,18 +6,23 @@ use klog_client::{
     Admin, ClientError, ErrorCode, GroupDescription, GroupListing, GroupState, GroupType, Withheld,
 };
 use klog_survey::lag::total_lags;
+use regex::Regex;
 use serde::Serialize;
 
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::output::{Row, Rows, or_dash};
+use crate::values;
 
 /// List groups
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog groups list --lag
-  klog groups list --state Empty --format json")]
+  klog groups list 'billing-.*' --state Empty --format json")]
 pub struct Args {
+    /// Only groups whose whole name matches this regular expression
+    #[arg(value_name = "PATTERN", value_parser = values::whole_name)]
+    pattern: Option<Regex>,
     /// Only groups in these states, separated by commas
     ///
     /// Classic groups: PreparingRebalance, CompletingRebalance. Consumer groups: Assigning,
@@ -95,6 +100,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         listed => listed,
     }
     .map_err(explain)?;
+    listed.retain(|it| args.pattern.as_ref().is_none_or(|pattern| pattern.is_match(&it.group)));
     listed.retain(|group| {
         // Brokers that name no type have only classic groups.
         let kind = group.kind.as_ref().unwrap_or(&GroupType::Classic).as_str();
@@ -111,18 +117,19 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         true => Some(total_lags(&admin, &known).await.map_err(explain)?),
         false => None,
     };
-    let may_be_hidden = listed.is_empty() && crate::cluster::is_restricted(&admin).await;
+    let answer = if !listed.is_empty() || !args.types.is_empty() || args.pattern.is_some() {
+        "no such group: `klog groups list` shows all"
+    } else if args.state.is_empty() || crate::cluster::is_restricted(&admin).await {
+        super::none_seen(&admin).await
+    } else {
+        "no group is in this state: `klog groups list` shows all"
+    };
     let groups = listed.into_iter().map(|group| {
         // A group of another type, or a deleted one, has no description.
         let described = described.get(&group.group).and_then(|described| described.as_ref().ok());
         listed_group(group, described)
     });
-    let answer = || match args.state.is_empty() {
-        _ if !args.types.is_empty() => "no such group: `klog groups list` shows all".to_owned(),
-        _ if may_be_hidden => "no groups that this user may describe".to_owned(),
-        true => "no groups yet: `klog consume TOPIC -g GROUP` creates one".to_owned(),
-        false => "no group is in this state: `klog groups list` shows all".to_owned(),
-    };
+    let answer = || answer.to_owned();
     if let Some(lags) = lags {
         let mut rows = Rows::new(args.common.format);
         for group in groups {

@@ -8,7 +8,9 @@ mod describe;
 mod export;
 mod import;
 mod list;
+mod matching;
 mod members;
+mod offset_csv;
 mod offset_line;
 mod offsets;
 mod refusal;
@@ -17,8 +19,10 @@ mod share;
 mod state;
 
 use clap::Subcommand;
+use klog_client::Admin;
 
 use crate::admin_args;
+use crate::cluster;
 use crate::logging::LogArgs;
 use crate::named_configs;
 
@@ -64,4 +68,12 @@ async fn dispatch(command: Command) -> anyhow::Result<()> {
         Command::Export(args) => export::run(args).await,
         Command::Import(args) => import::run(args).await,
     }
+}
+
+/// The answer to a question about all groups if the cluster lists none.
+async fn none_seen(admin: &Admin) -> &'static str {
+    if cluster::is_restricted(admin).await {
+        return "no groups that this user may describe";
+    }
+    "no groups yet: `klog consume TOPIC -g GROUP` creates one"
 }

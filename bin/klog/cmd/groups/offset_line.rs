@@ -1,14 +1,17 @@
-//! A committed offset as a line of JSON, for export and import.
+//! A committed offset as a line: JSON for export and import, CSV for import.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read};
 
 use anyhow::Context as _;
 use encoding_rs_io::DecodeReaderBytesBuilder;
-use klog_base::TopicName;
 use klog_client::{CommittedOffset, GroupOffsets};
 use serde::{Deserialize, Serialize};
 
+use super::offset_csv::{CsvOffset, CsvReader};
+use crate::cluster::Partition;
 use crate::exit::Hint as _;
+use crate::output::note;
 use crate::values;
 use klog_text::explain_json_error;
 
@@ -41,53 +44,103 @@ struct ParsedLine {
     kind: serde_json::Value,
 }
 
-/// Reads all lines except blank ones. Text with a byte-order mark may be UTF-16. Also returns whether
+/// The offsets of stdin, by the group that a row of CSV names.
+#[derive(Default)]
+struct Import {
+    groups: BTreeMap<Option<String>, GroupOffsets>,
+    is_share: bool,
+    csv: CsvReader,
+}
+
+/// Reads the offsets for a group. Text with a byte-order mark may be UTF-16. Also returns whether
 /// they come from a share group.
 ///
 /// # Errors
 /// The number of the first invalid line, and the reason.
-pub fn read_all(input: impl Read) -> anyhow::Result<(GroupOffsets, bool)> {
+pub fn read_all(input: impl Read, group: &str) -> anyhow::Result<(GroupOffsets, bool)> {
     let decoded = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(input);
     let mut input = BufReader::new(decoded);
-    let (mut out, mut line, mut is_share) = (GroupOffsets::new(), Vec::new(), false);
-    for number in 1.. {
-        line.clear();
-        let read = input.by_ref().take(LINE_BYTES + 1).read_until(b'\n', &mut line);
+    let mut import = Import::default();
+    let mut bytes = Vec::new();
+    let mut number = 1;
+    loop {
+        bytes.clear();
+        let read = input.by_ref().take(LINE_BYTES + 1).read_until(b'\n', &mut bytes);
         let read = read.context("cannot read stdin")?;
         if read == 0 {
-            break;
+            return import.of_group(group);
         }
         anyhow::ensure!(
             read as u64 <= LINE_BYTES,
             "line {number} of stdin has more than {LINE_BYTES} bytes"
         );
-        if line.trim_ascii().is_empty() {
-            continue;
+        // Excel's "CSV (Macintosh)" ends lines with CR alone.
+        for line in bytes.trim_ascii_end().split(|byte| *byte == b'\r') {
+            import.add(line, number)?;
+            number += 1;
         }
+    }
+}
+
+impl Import {
+    fn add(&mut self, line: &[u8], number: usize) -> anyhow::Result<()> {
         let failed = || format!("line {number} of stdin is not an offset");
-        let (partition, committed) = offset_of(&line, &mut is_share)
-            .with_context(failed)
-            .hint("a line is like {\"topic\":\"t\",\"partition\":0,\"offset\":42}")?;
-        if out.insert(partition.clone(), committed).is_some() {
+        let hint = "a line is like {\"topic\":\"t\",\"partition\":0,\"offset\":42} or t,0,42";
+        let Some((group, parsed)) = self.parse(line).with_context(failed).hint(hint)? else {
+            return Ok(());
+        };
+        self.is_share |= parsed.kind == "share";
+        let (partition, committed) = parsed.checked().with_context(failed).hint(hint)?;
+        if self.groups.entry(group).or_default().insert(partition.clone(), committed).is_some() {
             let (topic, partition) = partition;
             anyhow::bail!("line {number} of stdin repeats {topic}[{partition}]");
         }
+        Ok(())
     }
-    Ok((out, is_share))
+
+    fn parse(&mut self, line: &[u8]) -> anyhow::Result<Option<(Option<String>, ParsedLine)>> {
+        if matches!(line.trim_ascii_start().first(), Some(b'{' | b'[')) {
+            let parsed = serde_json::from_slice(line)
+                .map_err(|error| anyhow::anyhow!("{}", explain_json_error(line, &error)))?;
+            return Ok(Some((None, parsed)));
+        }
+        let row = self.csv.read(&String::from_utf8_lossy(line))?;
+        Ok(row.map(|CsvOffset { group, topic, partition, offset }| {
+            let parsed = ParsedLine {
+                topic,
+                partition,
+                offset,
+                leader_epoch: None,
+                metadata: String::new(),
+                kind: serde_json::Value::Null,
+            };
+            (group, parsed)
+        }))
+    }
+
+    /// The offsets of a single group fit any group. Among several groups, the name has to match.
+    fn of_group(mut self, group: &str) -> anyhow::Result<(GroupOffsets, bool)> {
+        if self.groups.len() <= 1 {
+            return Ok((self.groups.into_values().next().unwrap_or_default(), self.is_share));
+        }
+        anyhow::ensure!(!self.groups.contains_key(&None), "stdin mixes JSON and CSV");
+        let own = self.groups.remove(&Some(group.to_owned()));
+        let others = Vec::from_iter(self.groups.into_keys().flatten()).join(", ");
+        let own = own.with_context(|| format!("stdin has the groups {others}, but not {group}"))?;
+        note(format!("stdin also has offsets of {others}; each group needs an import of its own"));
+        Ok((own, self.is_share))
+    }
 }
 
-fn offset_of(
-    line: &[u8],
-    is_share: &mut bool,
-) -> anyhow::Result<((TopicName, i32), CommittedOffset)> {
-    let read: ParsedLine = serde_json::from_slice(line)
-        .map_err(|error| anyhow::anyhow!("{}", explain_json_error(line, &error)))?;
-    *is_share |= read.kind == "share";
-    let topic = values::topic(&read.topic)?;
-    anyhow::ensure!(read.partition >= 0, "partition {} is negative", read.partition);
-    anyhow::ensure!(read.offset >= 0, "offset {} is negative", read.offset);
-    let (leader_epoch, metadata) = (read.leader_epoch.filter(|epoch| *epoch >= 0), read.metadata);
-    Ok(((topic, read.partition), CommittedOffset { offset: read.offset, leader_epoch, metadata }))
+impl ParsedLine {
+    fn checked(self) -> anyhow::Result<(Partition, CommittedOffset)> {
+        let ParsedLine { topic, partition, offset, leader_epoch, metadata, .. } = self;
+        let topic = values::topic(&topic)?;
+        anyhow::ensure!(partition >= 0, "partition {partition} is negative");
+        anyhow::ensure!(offset >= 0, "offset {offset} is negative");
+        let leader_epoch = leader_epoch.filter(|epoch| *epoch >= 0);
+        Ok(((topic, partition), CommittedOffset { offset, leader_epoch, metadata }))
+    }
 }
 
 #[cfg(test)]
@@ -106,11 +159,32 @@ mod tests {
             kind: Some("share"),
         };
         let text = serde_json::to_string(&written).expect("it is JSON");
-        let read = read_all(format!("{text}\n\n").as_bytes()).expect("it is read");
+        let read = read_all(format!("{text}\n\n").as_bytes(), "g").expect("it is read");
         let committed =
             CommittedOffset { offset: 42, leader_epoch: Some(7), metadata: "a \"note\"\n".into() };
-        let topic = TopicName::new("t").expect("a name");
+        let topic = values::topic("t").expect("a name");
         assert_eq!(read, (GroupOffsets::from([((topic, 3), committed)]), true));
+    }
+
+    #[test]
+    fn csv_of_a_spreadsheet_reads_like_that_of_kafka() {
+        let read = |text: &str| read_all(text.as_bytes(), "g").map(|(offsets, _)| offsets);
+        let clean = read("t,0,4\nt,1,1234\n").expect("it is read");
+        assert_eq!(Vec::from_iter(clean.values().map(|it| it.offset)), [4, 1234]);
+        for text in [
+            "other,t,0,4\nother,t,1,1234",
+            "g,t,0,4\n\"a,\"\"b\",t,0,9\ng,t,1,1234\n",
+            "\u{feff}sep=;\r\nt;0;4;;\r\n;;;;\r\nt;1;1234;;\r\n",
+            "t\t0\t4\rt\t1\t1234\r",
+            "Offset,Topic,Partition,Note\n\"4\", t ,0,late\n1234,t,1,\n",
+        ] {
+            assert_eq!(read(text).expect(text), clean, "{text:?}");
+        }
+        for bad in ["t,1,1,234", "t,1,\"1,234\"", "t,1,1.234", "t,1,1.2E+11", "t,1", "t,0,4"] {
+            let error = read(&format!("t,0,4\r{bad}")).unwrap_err();
+            assert!(error.to_string().starts_with("line 2 of stdin"), "{bad}: {error:#}");
+        }
+        assert!(read("a,t,0,4\nb,t,0,5").is_err());
     }
 
     #[test]
@@ -124,7 +198,7 @@ mod tests {
             "{\"topic\":\"a b\",\"partition\":0,\"offset\":1}",
             good,
         ] {
-            let error = read_all(format!("{good}\n{bad}\n").as_bytes()).unwrap_err();
+            let error = read_all(format!("{good}\n{bad}\n").as_bytes(), "g").unwrap_err();
             assert!(format!("{error}").starts_with("line 2 of stdin"), "{bad}: {error:#}");
         }
     }

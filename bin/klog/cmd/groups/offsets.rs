@@ -9,7 +9,8 @@ use serde::Serialize;
 
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
-use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
+use crate::omissions;
+use crate::output::{ListFormat, Row, Rows, note, or_dash};
 use crate::values;
 
 /// A partition that the group has committed, or that is assigned to a member.
@@ -83,7 +84,7 @@ impl Described<'_> {
     }
 }
 
-/// Prints a line per partition of each group. Groups with unreadable offsets become `failures`.
+/// Prints a line per partition of each group. Groups with unreadable offsets are omissions.
 ///
 /// # Errors
 /// If the cluster does not answer, or stdout cannot be written.
@@ -91,10 +92,9 @@ pub async fn print(
     client: &Client,
     groups: &[GroupDescription],
     format: ListFormat,
-    failures: &mut Failures,
 ) -> anyhow::Result<()> {
     let admin = Admin::new(client);
-    let groups = read_progress(&admin, groups, failures).await;
+    let groups = read_progress(&admin, groups).await;
     let all: BTreeSet<Partition> = groups.iter().flat_map(Described::partitions).collect();
     let existing = cluster::existing(&admin, all).await?;
     let (earliest, latest) = cluster::readable_ends(&admin, &existing).await?;
@@ -128,25 +128,21 @@ pub async fn print(
     rows.finish()
 }
 
-async fn read_progress<'a>(
-    admin: &Admin,
-    groups: &'a [GroupDescription],
-    failures: &mut Failures,
-) -> Vec<Described<'a>> {
+async fn read_progress<'a>(admin: &Admin, groups: &'a [GroupDescription]) -> Vec<Described<'a>> {
     let kinds = Vec::from_iter(groups.iter().map(|it| (it.group.as_str(), Some(&it.kind))));
     let by_name: BTreeMap<&str, &GroupDescription> =
         groups.iter().map(|group| (group.group.as_str(), group)).collect();
     let mut out = Vec::new();
     for (name, progress) in lag::progress(admin, &kinds).await {
         let Some(group) = by_name.get(name.as_str()).copied() else { continue };
-        let Ok(progress) = progress.map_err(|error| failures.add(explain(error))) else { continue };
+        let Ok(progress) = progress.map_err(explain).map_err(omissions::add) else { continue };
         let (owners, pending) = (owners(group), BTreeSet::new());
         let mut described = Described { group, progress, owners, pending };
         // Transactions commit no offsets of share groups.
         if group.kind != GroupType::Share {
             match admin.pending_group_offsets(&name, &described.partitions()).await {
                 Ok(pending) => described.pending = pending,
-                Err(error) => failures.add(explain(error)),
+                Err(error) => omissions::add(explain(error)),
             }
         }
         out.push(described);

@@ -2,15 +2,23 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::Context as _;
 use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 
-use super::commit::{self, How, LogEnds};
-use crate::admin_args::{Change, Common, admin};
+use super::commit::{self, How, LogEnds, Plan};
+use super::matching::{self, Groups};
+use super::share;
+use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
 use crate::cluster::{self, Partition, partitions_of};
+use crate::connect::explain;
+use crate::exit::advise;
+use crate::hidden;
+use crate::omissions;
+use crate::output::note;
 use crate::selection::{Selected, selected};
 use crate::values::{self, ResetPosition};
 
-/// Set the committed offsets of a group without members
+/// Set the committed offsets of groups without members
 #[derive(clap::Args, Debug)]
 #[command(
     after_long_help = "Prints a line per partition, in JSON {\"group\",\"topic\",\"partition\",\"from\",\"to\",\"lag\",\"dry_run\"}:
@@ -19,27 +27,31 @@ use crate::values::{self, ResetPosition};
   lag   records from there to the end of the log
 
 An offset outside the log becomes the start or end of the log, with a warning.
-klog creates a group that does not exist.
+klog creates a group that does not exist. A pattern only selects groups with offsets of the topics.
 
 Examples:
   klog groups reset billing --topic orders --to -1h --dry-run
-  klog groups reset billing --all-topics --to latest"
+  klog groups reset billing --all-topics --to latest
+  klog groups reset 'billing-.*' --topic orders --to yesterday"
 )]
 pub struct Args {
-    /// The group
-    #[arg(value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
-    group: String,
+    /// The groups, or regular expressions with *, +, ?, | or [
+    #[arg(required = true, value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    groups: Vec<String>,
     #[command(flatten)]
     which: Which,
     /// The new position: earliest, latest, OFFSET, TIME, +N, -N
     ///
-    /// TIME finds the first record of this time or later, else the end. It is like 18:00,
+    /// TIME finds the first record of this time or later, else the end. It is like 18:00, today,
     /// "2026-01-31 18:00", -15m (ago) or @UNIX_MS. +N and -N move the committed offset.
     #[arg(long, value_name = "WHERE", value_parser = values::reset_to, allow_hyphen_values = true)]
     to: ResetPosition,
     /// Create a share group, if the group does not exist
     #[arg(long)]
     share: bool,
+    /// Do not ask on a terminal before resetting the groups of a pattern
+    #[arg(short, long, display_order = 601)]
+    yes: bool,
     #[command(flatten)]
     change: Change,
     #[command(flatten)]
@@ -59,15 +71,61 @@ struct Which {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let before = commit::idle_offsets(&admin, &args.group).await?;
-    let partitions = partitions(&admin, &args, &before).await?;
-    if partitions.is_empty() {
-        anyhow::bail!("group {} has no committed offsets", args.group);
+    let Groups { named, matched, patterns } = matching::resolve(&admin, &args.groups).await?;
+    for pattern in &patterns {
+        hidden::omit_matching_groups(&admin, pattern).await;
     }
-    let ends = LogEnds::find(&admin, &partitions).await?;
-    let wanted = targets(&admin, &args, &ends, &before, &partitions).await?;
-    let how = How { share: args.share, dry_run: args.change.dry_run, format: args.common.format };
-    commit::commit(&admin, &args.group, &ends, &before, wanted, how).await
+    let mut plans = Vec::new();
+    for group in named.into_iter().chain(readers(&admin, &args, matched).await) {
+        match plan(&admin, &args, group).await {
+            Ok(plan) => plans.push(plan),
+            Err(error) => omissions::add(error),
+        }
+    }
+    let ends = plans.iter().flat_map(|plan| plan.wanted.keys().map(|it| plan.ends.of(it).1));
+    let Some(end) = ends.max() else { return Ok(()) };
+    if let ResetPosition::Offset(offset) = args.to {
+        values::check_offset("--to", offset, end)?;
+    }
+    let dry_run = args.change.dry_run;
+    if !patterns.is_empty() && !dry_run && can_ask() {
+        let groups = Vec::from_iter(plans.iter().map(|plan| plan.group.as_str())).join(", ");
+        let consent = Destroy { change: args.change.clone(), yes: args.yes };
+        consent.confirm(&format!("reset the offsets of {groups}")).await?;
+    }
+    let how = How { share: args.share, dry_run, format: args.common.format };
+    commit::commit(&admin, plans, how).await
+}
+
+/// The groups of a pattern that have offsets of the topics. The others would gain a false lag.
+async fn readers(admin: &Admin, args: &Args, matched: Vec<String>) -> Vec<String> {
+    let Which { topic: topics, all_topics } = &args.which;
+    let is_meant = |(name, _): &Partition| *all_topics || topics.iter().any(|it| it.topic == *name);
+    let mut readers = Vec::new();
+    for group in &matched {
+        match share::offsets(admin, group, false).await {
+            Ok(offsets) if offsets.keys().any(is_meant) => readers.push(group.clone()),
+            Ok(_) => note(format!("group {group} has no offsets to reset")),
+            Err(error) => omissions::add(explain(error).context(format!("cannot reset {group}"))),
+        }
+    }
+    if readers.is_empty() && !matched.is_empty() {
+        let error = anyhow::anyhow!("no matching group has offsets to reset");
+        omissions::add(advise(error, "name a group to give it its first offsets"));
+    }
+    readers
+}
+
+async fn plan(admin: &Admin, args: &Args, group: String) -> anyhow::Result<Plan> {
+    let before = commit::idle_offsets(admin, &group).await?;
+    let partitions = partitions(admin, args, &before).await?;
+    if partitions.is_empty() {
+        anyhow::bail!("group {group} has no committed offsets");
+    }
+    let ends = LogEnds::find(admin, &partitions).await?;
+    let wanted = targets(admin, args, &ends, &before, &partitions).await;
+    let wanted = wanted.with_context(|| format!("cannot reset {group}"))?;
+    Ok(Plan { group, before, wanted, ends })
 }
 
 async fn partitions(

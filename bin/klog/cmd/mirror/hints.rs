@@ -6,17 +6,16 @@ use super::Args;
 use super::sides::SideArgs;
 use crate::connect;
 use crate::exit::advise;
-use crate::output::Failures;
+use crate::output::stop_on;
 
 const EARLIER_TOPIC: &str = "the target has the records of the earlier topic";
 
-/// Reports all failures of several but the last one.
+/// Of several failures, all but the first one become omissions.
 pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
     match error {
         MirrorError::Several(all) => {
-            let mut failures = Failures::default();
-            all.into_iter().for_each(|error| failures.add(explain(error, args)));
-            failures.finish().err().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"))
+            let failures = all.into_iter().map(|error| explain(error, args)).collect();
+            stop_on(failures).err().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"))
         }
         MirrorError::Request { step, source } | MirrorError::TopicRefused { step, source, .. } => {
             connect::explain(*source).context(step)

@@ -18,7 +18,7 @@ use self::sides::Location;
 use crate::admin_args::{self, Change};
 use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
-use crate::output::{Failures, ListFormat, Progress, note};
+use crate::output::{ListFormat, Progress, note, stop_on};
 use crate::values::{self, TimeSpec};
 
 const RETRY_LIMIT: Duration = Duration::from_secs(30);
@@ -184,14 +184,15 @@ async fn verify(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
     let job = job(args).await?;
     let progress = Progress::bytes(shows_progress, None);
     let on_read = |topic: &TopicName, bytes| progress.advance_to(bytes, || topic.to_string());
-    let (mut compared, mut failures) = (Vec::new(), Failures::default());
+    let mut compared = Vec::new();
     let ended = klog_mirror::verify(&job, &on_read, &mut compared).await;
     progress.finish();
+    let mut failures = Vec::new();
     if ended.is_ok() || !compared.is_empty() {
-        report::print_comparison(compared, args.format).unwrap_or_else(|error| failures.add(error));
+        failures.extend(report::print_comparison(compared, args.format).err());
     }
-    ended.unwrap_or_else(|error| failures.add(explain(error, args)));
-    failures.finish()
+    failures.extend(ended.err().map(|error| explain(error, args)));
+    stop_on(failures)
 }
 
 async fn job(args: &Args) -> anyhow::Result<MirrorJob> {

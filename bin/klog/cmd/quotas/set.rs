@@ -48,7 +48,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             format!("set {text}"),
         )?;
     }
-    outcome.finish()
+    Ok(())
 }
 
 /// Parses a quota with its value. Bytes may have a unit.

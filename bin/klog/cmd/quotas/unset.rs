@@ -9,6 +9,7 @@ use super::set::key;
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::Outcome;
 
 /// Remove quotas
@@ -43,6 +44,9 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let error = anyhow::anyhow!("there is no such quota for {entity}");
         return Err(advise(error, "`klog quotas list` shows all"));
     }
+    for key in args.quotas.iter().filter(|key| changes.iter().all(|(set, _)| set != key.name())) {
+        omissions::add(anyhow::anyhow!("there is no quota {} for {entity}", key.name()));
+    }
     let dry_run = args.change.dry_run;
     let altered = admin.alter_quotas(&entity, &changes, dry_run).await.map_err(explain);
     altered.with_context(|| format!("cannot remove quotas for {entity}"))?;
@@ -52,5 +56,5 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let would = format!("remove {text}");
         outcome.done(Quota::new(&entity, key, None), would, format!("removed {text}"))?;
     }
-    outcome.finish()
+    Ok(())
 }

@@ -8,6 +8,7 @@ use serde_json::json;
 
 use super::Common;
 use crate::admin_args::Change;
+use crate::exit::advise;
 use crate::output::{Outcome, Row, Rows, or_dash};
 use crate::schemas::explain;
 
@@ -75,6 +76,13 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         outcome.done(line, format!("set {what}"), format!("set {what}"))
     };
     if let Some(subject) = subject.filter(|_| args.reset) {
+        let found = settings(&registry, Some(subject)).await.map_err(explain)?;
+        if found.iter().all(|it| it.source == "registry")
+            && registry.versions(subject, true).await.is_err_and(|it| it.status() == Some(404))
+        {
+            let error = anyhow::anyhow!("subject {subject} has neither versions nor settings");
+            return Err(advise(error, "`klog schemas list` shows all subjects"));
+        }
         if !dry_run {
             registry.reset(subject).await.map_err(explain)?;
         }

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::Common;
 use crate::admin_args::Destroy;
+use crate::omissions;
 use crate::output::Outcome;
 use crate::schemas::{SubjectVersion, explain};
 
@@ -39,12 +40,12 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             Ok(found) if !registry.is_same_subject(&named.subject, &found.subject) => {
                 let (alias, meant) =
                     (&named.subject, klog_base::printable(found.subject.as_bytes()));
-                outcome.failed(anyhow::anyhow!(
+                omissions::add(anyhow::anyhow!(
                     "cannot delete {alias}: it is an alias, and the registry would delete {meant}"
                 ));
             }
             Ok(found) => targets.push((&named.subject, named.version.map(|_| found.version))),
-            Err(error) => outcome.failed(error),
+            Err(error) => omissions::add(error),
         }
     }
     let how = if args.permanent { " permanently" } else { "" };
@@ -64,14 +65,14 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             let deleted =
                 delete(&registry, subject, *version, args.permanent).await.map_err(explain);
             if let Err(error) = deleted.with_context(|| format!("cannot delete {what}")) {
-                outcome.failed(error);
+                omissions::add(error);
                 continue;
             }
         }
         let line = json!({ "subject": subject, "version": version, "permanent": args.permanent });
         outcome.done(line, format!("delete {what}"), format!("deleted {what}"))?;
     }
-    outcome.finish()
+    Ok(())
 }
 
 /// A registry deletes permanently only what is soft-deleted.

@@ -12,6 +12,8 @@ use serde_json::json;
 
 use super::Common;
 use crate::admin_args::Change;
+use crate::exit::advise;
+use crate::omissions;
 use crate::output::{ListFormat, Outcome, Stdout};
 use crate::schemas::{NamedSource, ProtoTree, SchemaFile, SubjectVersion, explain};
 use klog_base::printable;
@@ -44,7 +46,8 @@ pub struct RegisterArgs {
 
 /// Check whether a schema is compatible with a subject
 ///
-/// Prints the reasons against it. The exit code is 1 if there are any.
+/// Prints the reasons against it. The exit code is 1 if there are any, or if the subject has no
+/// version to compare with.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog schemas check orders-value order.avsc
@@ -227,7 +230,11 @@ pub async fn check(args: CheckArgs) -> anyhow::Result<()> {
     if reasons.is_empty()
         && registry.versions(subject, false).await.is_err_and(|it| it.status() == Some(404))
     {
-        tracing::warn!("subject {subject:?} has no versions, so every schema is compatible");
+        let error = anyhow!("nothing was checked: subject {subject:?} has no versions");
+        omissions::add(advise(
+            error,
+            "`klog schemas list` shows all subjects; `klog schemas register --dry-run` also accepts a new one",
+        ));
     }
     let (path, named) = (args.file.file.display(), &args.subject);
     let lines = match args.common.format {

@@ -2,19 +2,18 @@
 
 use anyhow::Context as _;
 use klog_base::TopicName;
-use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource};
+use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use klog_survey::settings;
 
 use super::change::TopicChange;
-use super::matching::{NameOrPattern, name_or_pattern, resolve};
+use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
 use super::{explain_topic, untiering};
 use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
-use crate::cluster;
 use crate::connect::explain;
-use crate::exit::{Hint as _, usage};
+use crate::exit::{Ended, Hint as _, usage};
 use crate::moves::resize;
 use crate::output::{Outcome, count, note};
-use crate::values;
+use crate::{cluster, config_keys, omissions, values};
 
 /// Change the configs of a topic or its number of replicas, or add partitions
 #[derive(clap::Args, Debug)]
@@ -69,19 +68,26 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         return Err(usage("nothing to change"))
             .hint("-c KEY=VALUE, --unset KEY, --partitions N or -r N");
     }
+    config_keys::check_for_topic(&args.configs)?;
     let admin = admin(&args.common).await?;
-    let names = resolve(&admin, std::slice::from_ref(&args.name), false).await?;
+    let names = resolve(&admin, std::slice::from_ref(&args.name), Purpose::Change).await?;
+    if names.is_empty() {
+        return Ok(());
+    }
     confirm(&admin, &args, &names, &changes).await?;
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
     for name in &names {
-        if let Err(error) = alter(&admin, &args, (name, &changes), &mut outcome).await {
-            outcome.failed(error);
+        match alter(&admin, &args, (name, &changes), &mut outcome).await {
+            Err(error) if error.is::<Ended>() => return Err(error),
+            Err(error) => omissions::add(error),
+            Ok(()) => {}
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
-/// Names the changes that delete records, and asks on a terminal. A pattern always needs consent.
+/// Refuses to unset unknown keys, names the changes that delete records, and asks on a terminal. A
+/// pattern always needs consent.
 async fn confirm(
     admin: &Admin,
     args: &Args,
@@ -93,8 +99,13 @@ async fn confirm(
     for (resource, configs) in
         settings::configs(admin, resources.filter(|_| !changes.is_empty())).await
     {
+        for key in &args.unset {
+            config_keys::check_unset_for_topic(key, configs.as_deref().unwrap_or_default())?;
+        }
         let (ConfigResource::Topic(name), Ok(configs)) = (resource, configs) else { continue };
-        for (key, to) in changes {
+        let is_own =
+            |key: &str| configs.iter().any(|it| it.name == key && it.source == ConfigSource::Topic);
+        for (key, to) in changes.iter().filter(|(key, to)| to.is_some() || is_own(key)) {
             if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref())
             {
                 note(format!("the change of {key} for {name} {loss}"));
@@ -119,7 +130,7 @@ async fn alter(
     let dry_run = args.change.dry_run;
     if let Some(replicas) = args.replication_factor {
         let wanted = (replicas.into(), args.throttle);
-        return resize(admin, name, wanted, dry_run, args.common.format).await;
+        return resize(admin, name, wanted, dry_run, &args.common).await;
     }
     if !changes.is_empty() {
         if untiering::is_asked_for(changes) {

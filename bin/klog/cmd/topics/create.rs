@@ -8,7 +8,7 @@ use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::exit::advise;
 use crate::output::{ListFormat, Outcome};
-use crate::values;
+use crate::{config_keys, omissions, values};
 
 /// Create topics
 #[derive(clap::Args, Debug)]
@@ -38,6 +38,7 @@ pub struct Args {
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
+    config_keys::check_for_topic(&args.configs)?;
     let admin = admin(&args.common).await?;
     let topic = |name: &TopicName| NewTopic {
         name: name.clone(),
@@ -50,10 +51,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     create(&admin, &topics, args.change.dry_run, args.if_not_exists, args.common.format).await
 }
 
-/// Creates topics and prints each of them.
+/// Creates topics and prints each of them. A topic that cannot be created is an omission.
 ///
 /// # Errors
-/// If a topic cannot be created. The others are created all the same.
+/// If no broker answers, or stdout cannot be written.
 pub async fn create(
     admin: &Admin,
     topics: &[NewTopic],
@@ -72,13 +73,13 @@ pub async fn create(
             Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {
                 if !if_not_exists {
                     let error = anyhow::anyhow!("topic {name} already exists");
-                    outcome.failed(advise(error, "--if-not-exists ignores existing topics"));
+                    omissions::add(advise(error, "--if-not-exists ignores existing topics"));
                 }
             }
             Err(error) => {
-                outcome.failed(explain(error).context(format!("cannot create topic {name}")));
+                omissions::add(explain(error).context(format!("cannot create topic {name}")));
             }
         }
     }
-    outcome.finish()
+    Ok(())
 }

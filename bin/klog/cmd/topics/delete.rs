@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use klog_base::{ErrorCode, TopicId, TopicName};
-use klog_client::{Admin, ClientError, TopicListing};
+use klog_client::{Admin, ClientError, TopicListing, Withheld};
 
 use super::change::TopicChange;
-use super::matching::{NameOrPattern, name_or_pattern, resolve};
+use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Outcome, note};
+use crate::omissions;
+use crate::output::Outcome;
 
 /// Delete topics with all their records
 ///
@@ -55,7 +56,8 @@ fn loss(name: &str) -> &'static str {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let names = resolve(&admin, &args.names, args.if_exists).await?;
+    let purpose = if args.if_exists { Purpose::ChangeIfExists } else { Purpose::Change };
+    let names = resolve(&admin, &args.names, purpose).await?;
     let listed = admin.list_topics().await.map_err(explain)?;
     let known: BTreeMap<TopicName, TopicListing> =
         listed.into_iter().map(|topic| (topic.name.clone(), topic)).collect();
@@ -67,19 +69,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let is_protected = |name: &TopicName| !args.internal && known[name].internal;
     for name in existing.extract_if(.., |name| is_protected(name)) {
         let error = anyhow::anyhow!("topic {name} is internal: {}", loss(&name));
-        outcome.failed(advise(error, "--internal deletes it anyway"));
+        omissions::add(advise(error, "--internal deletes it anyway"));
     }
-    if !args.if_exists {
-        for topic in missing {
-            let error = anyhow::Error::from(ClientError::UnknownTopic { topic });
-            outcome.failed(advise(
-                error,
-                "`klog topics list` shows all topics; --if-exists ignores missing ones",
-            ));
-        }
-    }
+    omit_missing(&admin, &missing, args.if_exists).await?;
     if existing.is_empty() && trashed.is_empty() {
-        return outcome.finish();
+        return Ok(());
     }
     if args.destroy.change.dry_run {
         for name in existing {
@@ -90,20 +84,20 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
             let would = format!("remove topic {name} from the trash");
             outcome.done(TopicChange::new(&name, "purge"), would, String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     let old = trashed.iter().map(|(name, _)| format!("{name} in the trash"));
     let names = existing.iter().map(ToString::to_string).chain(old).collect::<Vec<_>>().join(", ");
     args.destroy.confirm(&format!("delete {names} with all records")).await?;
     for (name, deleted) in admin.delete_topics(&existing).await.map_err(explain)? {
         if let Err(error) = deleted {
-            outcome.failed(explain(error).context(format!("cannot delete topic {name}")));
+            omissions::add(explain(error).context(format!("cannot delete topic {name}")));
             continue;
         }
         let did = format!("deleted topic {name}");
         outcome.done(TopicChange::new(&name, "delete"), String::new(), did)?;
         if let Some(topic) = known.get(&name).filter(|_| args.purge) {
-            purge(&admin, &name, topic.id).await.unwrap_or_else(|error| outcome.failed(error));
+            purge(&admin, &name, topic.id).await.unwrap_or_else(omissions::add);
         }
     }
     for (name, id) in trashed {
@@ -112,17 +106,43 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
                 let did = format!("removed topic {name} from the trash");
                 outcome.done(TopicChange::new(&name, "purge"), String::new(), did)?;
             }
-            Err(error) => outcome.failed(error),
+            Err(error) => omissions::add(error),
         }
     }
-    outcome.finish()
+    Ok(())
+}
+
+/// A topic that this user may not describe is not listed either, but may exist.
+async fn omit_missing(admin: &Admin, missing: &[TopicName], if_exists: bool) -> anyhow::Result<()> {
+    if missing.is_empty() {
+        return Ok(());
+    }
+    for (topic, described) in admin.describe_topics(missing).await.map_err(explain)? {
+        match described {
+            Err(error) if error.withheld() == Some(Withheld::Denied) => {
+                omissions::add(explain(error).context(format!("cannot delete topic {topic}")));
+            }
+            _ if if_exists => {}
+            _ => {
+                let hint = "`klog topics list` shows all topics; --if-exists ignores missing ones";
+                omissions::add(advise(ClientError::UnknownTopic { topic }, hint));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The earlier topics of these names, as far as the user may see them.
 async fn in_trash(admin: &Admin, names: &[TopicName]) -> Vec<(TopicName, TopicId)> {
-    let trash = admin.describe_trash().await;
-    let trash = trash.inspect_err(|error| note(format!("cannot look into the trash: {error}")));
-    let topics = trash.into_iter().flat_map(|trash| trash.topics);
+    let topics = match admin.describe_trash().await {
+        Ok(trash) => trash.topics,
+        Err(error) if error.withheld() == Some(Withheld::Absent) => Vec::new(),
+        Err(error) => {
+            omissions::add(explain(error).context("cannot look for earlier topics in the trash"));
+            Vec::new()
+        }
+    };
+    let topics = topics.into_iter();
     topics.filter(|topic| names.contains(&topic.name)).map(|topic| (topic.name, topic.id)).collect()
 }
 

@@ -10,12 +10,13 @@ use klog_survey::PATIENCE;
 use klog_survey::activity::{self, Readers};
 use serde::Serialize;
 
+use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
 use super::{known_id, none_seen, own_configs};
 use crate::admin_args::{Common, admin};
 use crate::cluster::{self, Offsets, Partition};
 use crate::connect::explain;
+use crate::omissions;
 use crate::output::{ListFormat, Row, Rows, Stdout, items, local_time, note, or_dash};
-use crate::values;
 
 /// Show the configs, partitions and readers of topics
 #[derive(clap::Args, Debug)]
@@ -27,11 +28,11 @@ JSON has them as local_start and remote_end.
 
 Examples:
   klog topics describe events
-  klog topics describe events orders --format json")]
+  klog topics describe events 'orders-.*' --format json")]
 pub struct Args {
-    /// The topics [default: all except Kafka's internal topics]
-    #[arg(value_name = "NAME", value_parser = values::topic)]
-    names: Vec<TopicName>,
+    /// The topics, or regular expressions with *, +, ?, | or [ [default: all but internal ones]
+    #[arg(value_name = "NAME", value_parser = name_or_pattern)]
+    names: Vec<NameOrPattern>,
     /// Only partitions with fewer in-sync replicas than replicas
     #[arg(long, hide = true)]
     under_replicated: bool,
@@ -167,9 +168,18 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         all.retain(|topic| !topic.internal);
         all.into_iter().map(|topic| topic.name).collect()
     } else {
-        args.names
+        resolve(&admin, &args.names, Purpose::Show).await?
     };
-    let mut topics = cluster::describe(&admin, &names).await?;
+    let mut topics = Vec::new();
+    for (_, described) in admin.describe_topics(&names).await.map_err(explain)? {
+        match described {
+            Ok(topic) => topics.push(topic),
+            Err(error) => omissions::add(explain(error)),
+        }
+    }
+    if topics.is_empty() && !args.names.is_empty() {
+        return Ok(());
+    }
     topics.order_by(|a, b| a.name.cmp(&b.name));
     // A user without the right to see configs still sees the partitions.
     let configs = match names.is_empty() {

@@ -6,7 +6,7 @@ use klog_mirror::TopicPattern;
 
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::values;
+use crate::{hidden, omissions, values};
 
 #[derive(Clone, Debug)]
 pub enum NameOrPattern {
@@ -14,44 +14,62 @@ pub enum NameOrPattern {
     Pattern(TopicPattern),
 }
 
-/// A text is a pattern only if it has an operator that no name has. So a dot in a name stays a dot.
 pub fn name_or_pattern(text: &str) -> Result<NameOrPattern, String> {
-    match text.contains(['*', '+', '?', '|', '[']) {
-        true => values::topic_pattern(text).map(NameOrPattern::Pattern),
-        false => values::topic(text).map(NameOrPattern::Name).map_err(|error| error.to_string()),
+    if values::is_pattern(text) {
+        return values::topic_pattern(text).map(NameOrPattern::Pattern);
     }
+    values::topic(text).map(NameOrPattern::Name).map_err(|error| error.to_string())
 }
 
-/// The names, and the topics that match the patterns. No pattern matches a topic that holds state.
+/// The purpose of a command, which decides what its patterns match.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// The topics of `klog topics list`.
+    Show,
+    /// No topic that holds state.
+    Change,
+    /// The same, and a pattern may match nothing.
+    ChangeIfExists,
+}
+
+/// The names, and the topics that match the patterns. A pattern that matches nothing is an omission.
 ///
 /// # Errors
-/// If a pattern matches nothing, unless it `may_miss`.
+/// If no broker answers.
 pub async fn resolve(
     admin: &Admin,
     wanted: &[NameOrPattern],
-    may_miss: bool,
+    purpose: Purpose,
 ) -> anyhow::Result<Vec<TopicName>> {
     let mut names = Vec::new();
     for one in wanted {
         let found = match one {
             NameOrPattern::Name(name) => vec![name.clone()],
-            NameOrPattern::Pattern(TopicPattern { text, whole_name }) => {
-                let all = admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name);
-                let brokers = admin.describe_cluster().await.map_err(explain)?.brokers;
-                let registries =
-                    klog_apply::registry_topics(admin, brokers.iter().map(|it| it.id).collect())
-                        .await;
-                let all = all.filter(|it| !registries.iter().any(|topic| topic == it.as_str()));
-                let found =
-                    Vec::from_iter(all.filter(|it| whole_name.is_match(it) && !it.holds_state()));
-                if found.is_empty() && !may_miss {
-                    let hint = "a pattern is a regular expression for the whole name: 'orders.*'";
-                    return Err(advise(anyhow::anyhow!("no topic matches {text}"), hint));
-                }
-                found
-            }
+            NameOrPattern::Pattern(pattern) => matches(admin, pattern, purpose).await?,
         };
         names.extend(Vec::from_iter(found.into_iter().filter(|it| !names.contains(it))));
     }
     Ok(names)
+}
+
+async fn matches(
+    admin: &Admin,
+    TopicPattern { text, whole_name }: &TopicPattern,
+    purpose: Purpose,
+) -> anyhow::Result<Vec<TopicName>> {
+    let mut found = admin.list_topics().await.map_err(explain)?;
+    found.retain(|it| !it.internal && whole_name.is_match(&it.name));
+    if purpose != Purpose::Show {
+        let brokers = admin.describe_cluster().await.map_err(explain)?.brokers;
+        let brokers = brokers.iter().map(|it| it.id).collect();
+        let registries = klog_apply::registry_topics(admin, brokers).await;
+        let is_registry = |name: &str| registries.iter().any(|topic| topic == name);
+        found.retain(|it| !it.name.holds_state() && !is_registry(&it.name));
+        hidden::omit_matching_topics(admin, text).await?;
+    }
+    if found.is_empty() && purpose != Purpose::ChangeIfExists {
+        let hint = "a pattern is a regular expression for the whole name: 'orders.*'";
+        omissions::add(advise(anyhow::anyhow!("no topic matches {text}"), hint));
+    }
+    Ok(found.into_iter().map(|it| it.name).collect())
 }

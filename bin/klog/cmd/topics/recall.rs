@@ -16,7 +16,8 @@ use klog_remote::catalog::{cluster_folder, topic_folder};
 use crate::admin_args::Change;
 use crate::bucket::BucketArgs;
 use crate::exit::advise;
-use crate::output::{Failures, message, note, size};
+use crate::omissions;
+use crate::output::{message, note, size};
 use crate::values;
 
 /// Copy a tiered topic's older records from the bucket back to the disk of a stopped node
@@ -62,12 +63,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         return Err(advise(error, "start it, and stop it again"));
     }
     let owner = klog_quorum::copy_of(&*os.disk, folder).unwrap_or(node.cluster_id);
-    let (cluster, mut failures) =
-        (cluster_folder(&args.bucket.open(&args.from)?, &owner), Failures::default());
+    let cluster = cluster_folder(&args.bucket.open(&args.from)?, &owner);
     let mut found = dir.partitions()?;
     for name in args.names.iter().filter(|name| found.iter().all(|it| it.partition.topic != **name))
     {
-        failures.add(anyhow!("{} has no replica of {name}", quoted(folder)));
+        omissions::add(anyhow!("{} has no replica of {name}", quoted(folder)));
     }
     found.retain(|it| {
         !it.partition.topic.is_internal() && (args.all || args.names.contains(&it.partition.topic))
@@ -98,11 +98,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         };
         if let Err(error) = recall.await {
             is_complete = false;
-            failures.add(error.context(format!("cannot recall {partition}")));
+            omissions::add(error.context(format!("cannot recall {partition}")));
         }
     }
     if is_complete && !found.is_empty() {
         note(format!("{} has all records already", quoted(folder)));
     }
-    failures.finish()
+    Ok(())
 }

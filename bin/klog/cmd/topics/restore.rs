@@ -23,7 +23,7 @@ use crate::bucket::BucketArgs;
 use crate::connect::{Properties, connect, explain};
 use crate::exit::advise;
 use crate::output::{Outcome, count, local_time, note};
-use crate::{cluster, values};
+use crate::{cluster, omissions, values};
 
 const PARALLEL_REQUESTS: usize = 16;
 /// Ends the name of the folder of `--copy`.
@@ -104,9 +104,9 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
     let topics = choose(&args, &catalog, &target.cluster_id, &live)?;
     let mut outcome = Outcome::new(args.change.dry_run, args.common.format);
     for error in catalog.damage.iter().filter(|_| args.all) {
-        outcome.failed(error.clone().into());
+        omissions::add(error.clone().into());
     }
-    let offsets = group_offsets(&topics, &mut outcome).await?;
+    let offsets = group_offsets(&topics).await?;
     let brokers = i16::try_from(target.brokers.len()).unwrap_or(i16::MAX);
     let copies = match args.copy {
         true => Some(folder_for_copies(&admin, &args, &target).await?),
@@ -120,17 +120,17 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             if let Some(name) = names.get(topic.document.name.as_str()) {
                 return Err(in_the_way(&admin, name, offsets).await);
             }
-            check_manifests(topic, &mut outcome).await?;
+            check_manifests(topic).await?;
             let copy = match copies.as_ref().filter(|_| !args.change.dry_run) {
                 Some(folder) => Some(copy(&admin, topic, replicas, folder).await?),
                 None => None,
             };
             let topic = copy.as_ref().unwrap_or(topic);
-            restore(&admin, topic, (replicas, offsets), &args, &mut outcome).await
+            restore(&admin, topic, (replicas, offsets), &args).await
         };
         match restored.await {
             Ok(restored) => report(&restored, &mut outcome)?,
-            Err(error) => outcome.failed(error),
+            Err(error) => omissions::add(error),
         }
     }
     for (folder, cluster) in catalog.clusters.iter().filter(|_| args.all) {
@@ -140,7 +140,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             tracing::warn!("these topics were not tiered, and are not in the bucket: {names}");
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
 /// The error for a name that is taken. An interrupted restore may have left groups out.
@@ -162,16 +162,18 @@ async fn in_the_way(admin: &Admin, name: &TopicName, offsets: &[GroupOffset]) ->
 }
 
 /// Reports the partitions whose manifest is gone or outdated. The others return all the same.
-async fn check_manifests(topic: &FoundTopic, outcome: &mut Outcome) -> anyhow::Result<()> {
+async fn check_manifests(topic: &FoundTopic) -> anyhow::Result<()> {
     let check = async |at| (at, Manifest::check_is_current(&topic.partition(at)).await);
     let mut checks =
         stream::iter(0..topic.document.partitions).map(check).buffered(PARALLEL_REQUESTS);
     let (name, url) = (&topic.document.name, klog_base::quoted(topic.folder.url().to_string()));
     while let Some((at, checked)) = checks.next().await {
         match checked {
-            Err(error) if error.is_damage() => outcome.failed(advise(
+            Err(error) if error.is_damage() => omissions::add(advise(
                 anyhow!(error).context(format!("{name}-{at} may lack uploaded records")),
-                format!("`klog dump-segment --repair --in-place {url} -p {at}` adds intact segments for the next restore"),
+                format!(
+                    "`klog dump-segment --repair --in-place {url} -p {at}` adds intact segments for the next restore"
+                ),
             )),
             checked => checked?,
         }
@@ -255,7 +257,6 @@ fn choose<'a>(
 /// The copied offsets, by the id of their topic. A damaged copy does not stop the restore.
 async fn group_offsets(
     topics: &[&FoundTopic],
-    outcome: &mut Outcome,
 ) -> anyhow::Result<HashMap<String, Vec<GroupOffset>>> {
     let clusters: HashMap<_, _> = topics.iter().map(|it| (it.cluster.url(), &it.cluster)).collect();
     let mut by_topic: HashMap<String, Vec<GroupOffset>> = HashMap::new();
@@ -268,7 +269,7 @@ async fn group_offsets(
                     by_topic.entry(offset.topic_id.clone()).or_default().push(offset);
                 }),
                 Err(error) if error.is_damage() => {
-                    outcome.failed(
+                    omissions::add(
                         anyhow!(error).context("cannot restore the offsets of some groups"),
                     );
                 }
@@ -284,7 +285,6 @@ async fn restore(
     topic: &FoundTopic,
     (replicas, offsets): (i16, &[GroupOffset]),
     args: &Args,
-    outcome: &mut Outcome,
 ) -> anyhow::Result<RestoredTopic> {
     let (name, dry_run) = (TopicName::new(&topic.document.name)?, args.change.dry_run);
     let failed = || format!("cannot restore topic {name}");
@@ -325,7 +325,7 @@ async fn restore(
     {
         let offsets = Vec::from_iter(lost.iter().map(|offsets| format!("{offsets:?}"))).join(", ");
         let url = klog_base::quoted(topic.partition(*partition).url().to_string());
-        outcome.failed(advise(
+        omissions::add(advise(
             anyhow!("the bucket lacks the objects of {name}-{partition} for the offsets {offsets}"),
             format!("`klog dump-segment --verify {url}` lists the objects to bring back"),
         ));
@@ -367,7 +367,7 @@ async fn restore(
                 let was = Vec::from_iter(lines).join(", ");
                 let error = explain(error)
                     .context(format!("cannot restore group {group} in topic {name}: {was}"));
-                outcome.failed(advise(
+                omissions::add(advise(
                     error,
                     "stop its members; `klog groups reset` then sets the offsets",
                 ));

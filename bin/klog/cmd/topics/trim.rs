@@ -8,8 +8,12 @@ use crate::admin_args::{Common, Destroy, admin};
 use crate::cluster::{self, Offsets, partitions_of};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Outcome, count, note};
-use crate::values::{self, TrimPosition};
+use crate::omissions;
+use crate::output::{Outcome, count, local_time, note};
+use crate::values::{self, TimeSpec, TrimPosition};
+
+/// A script may take "now" from a clock that is so far ahead.
+const CLOCK_SKEW_MS: i64 = 60_000;
 
 /// Delete the oldest records of a topic
 #[derive(clap::Args, Debug)]
@@ -22,8 +26,9 @@ pub struct Args {
     name: TopicName,
     /// The first record to keep: OFFSET, TIME, or latest to delete all
     ///
-    /// TIME deletes up to the first record of this time or later. It is like 18:00,
-    /// "2026-01-31 18:00", -15m (ago) or @UNIX_MS.
+    /// TIME deletes up to the first record of this time or later. It is like 18:00, today,
+    /// "2026-01-31 18:00", -15m (ago) or @UNIX_MS. A partition that ends before OFFSET keeps its
+    /// records, and the exit code is 1.
     #[arg(long, value_name = "WHERE", value_parser = values::trim_to, allow_hyphen_values = true)]
     before: TrimPosition,
     /// Only these partitions
@@ -53,20 +58,63 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         TrimPosition::Time(when) => at(OffsetSpec::At(when.at(values::now()))).await?,
         TrimPosition::Latest | TrimPosition::Offset(_) => latest.clone(),
     };
+    check_position(&args, &latest, &at_time)?;
     let mut cuts = Vec::new();
+    let mut too_short = Vec::new();
     for partition in &partitions {
         let offset = |found: &Offsets| found.get(partition).and_then(|found| found.offset);
-        let (first, end) = (offset(&earliest).unwrap_or(0), offset(&latest).unwrap_or(0));
+        let first = offset(&earliest).unwrap_or(0);
+        let end = offset(&latest).unwrap_or(0);
         let before = match args.before {
-            TrimPosition::Offset(offset) => offset.min(end),
+            TrimPosition::Offset(offset) => offset,
             // No record is that new: all are deleted.
             TrimPosition::Time(_) | TrimPosition::Latest => offset(&at_time).unwrap_or(end),
         };
-        if before > first {
+        let is_beyond = matches!(args.before, TrimPosition::Offset(_)) && before > end;
+        if is_beyond && first < end {
+            too_short.push(partition.1.to_string());
+        } else if !is_beyond && before > first {
             cuts.push(Cut { partition: partition.1, first, before });
         }
     }
+    if cuts.is_empty() && too_short.is_empty() {
+        note(format!("{} has no records before that position", args.name));
+    }
+    if !too_short.is_empty() {
+        let name = &args.name;
+        let numbers = too_short.join(",");
+        let error =
+            anyhow::anyhow!("did not trim {name}[{numbers}]: the log ends before that offset");
+        let hint = format!(
+            "each partition has its own offsets: select some with -p, or give a time; `klog topics offsets {name}` shows the ends"
+        );
+        omissions::add(advise(error, hint));
+    }
     trim(&args, &admin, &cuts).await
+}
+
+/// Refuses a position after the end of all partitions. It would delete every record, which is the
+/// job of `latest`.
+fn check_position(args: &Args, latest: &Offsets, at_time: &Offsets) -> anyhow::Result<()> {
+    let name = &args.name;
+    let end = latest.values().filter_map(|it| it.offset).max().unwrap_or(0);
+    let error = match args.before {
+        TrimPosition::Offset(offset) if offset > end => {
+            values::check_offset("--before", offset, end)?;
+            anyhow::anyhow!("{name} has no offset {offset}: the largest end offset is {end}")
+        }
+        TrimPosition::Time(TimeSpec::At(time))
+            if time.0 > values::now().0 + CLOCK_SKEW_MS
+                && at_time.values().all(|it| it.offset.is_none()) =>
+        {
+            anyhow::anyhow!(
+                "{} is in the future, after all records of {name}",
+                local_time(Some(time.0))
+            )
+        }
+        _ => return Ok(()),
+    };
+    Err(advise(error, "--before -7d keeps the last 7 days; --before latest deletes all records"))
 }
 
 /// Refuses topics that are only compacted. Brokers refuse them too, but give no reason.
@@ -107,10 +155,7 @@ async fn trim(args: &Args, admin: &Admin, cuts: &[Cut]) -> anyhow::Result<()> {
                 String::new(),
             )?;
         }
-        if cuts.is_empty() {
-            note(format!("{} has no records before that position", args.name));
-        }
-        return outcome.finish();
+        return Ok(());
     }
     let offsets: i64 = cuts.iter().map(|cut| cut.before - cut.first).sum();
     let name = &args.name;
@@ -126,11 +171,11 @@ async fn trim(args: &Args, admin: &Admin, cuts: &[Cut]) -> anyhow::Result<()> {
             }
             Err(error) => {
                 let context = format!("cannot trim {name}[{partition}]");
-                outcome.failed(explain(error).context(context));
+                omissions::add(explain(error).context(context));
             }
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
 fn trimmed<'a>(topic: &'a TopicName, partition: i32, first: &'a str) -> TopicChange<'a> {

@@ -100,7 +100,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
         tokio::time::sleep(MARKERS / 30).await;
     }
-    outcome.finish()
+    Ok(())
 }
 
 fn choose<'a>(

@@ -11,6 +11,7 @@ use crate::admin_args::{Common, Destroy, admin};
 use crate::cluster;
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::Outcome;
 use crate::values;
 
@@ -61,9 +62,9 @@ async fn by_id(args: &Args, admin: &Admin) -> anyhow::Result<()> {
         match described {
             Ok(_) => known.push(id),
             Err(error) if error.code() == Some(ErrorCode::TransactionalIdNotFound) => {
-                outcome.failed(missing(&id));
+                omissions::add(missing(&id));
             }
-            Err(error) => outcome.failed(explain(error)),
+            Err(error) => omissions::add(explain(error)),
         }
     }
     if dry_run {
@@ -71,10 +72,10 @@ async fn by_id(args: &Args, admin: &Admin) -> anyhow::Result<()> {
             let would = format!("abort the open transaction of {id}, and fence its producer");
             outcome.done(change_by_id(id), would, String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     if known.is_empty() {
-        return outcome.finish();
+        return Ok(());
     }
     args.destroy.confirm(&format!("fence the producers of {}", known.join(", "))).await?;
     for (id, fenced) in admin.fence_producers(&known).await {
@@ -88,11 +89,11 @@ async fn by_id(args: &Args, admin: &Admin) -> anyhow::Result<()> {
                 outcome.done(change, String::new(), format!("fenced the producer of {id}"))?;
             }
             Err(error) => {
-                outcome.failed(explain(error).context(format!("cannot abort {id}")));
+                omissions::add(explain(error).context(format!("cannot abort {id}")));
             }
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
 fn change_by_id(id: &str) -> TransactionChange<'_> {
@@ -133,8 +134,7 @@ async fn at_partition(
         let aborted = admin.abort_open_transaction(&open).await.map_err(explain);
         aborted.with_context(|| format!("cannot abort {what}"))?;
     }
-    outcome.done(change, format!("abort {what}"), format!("aborted {what}"))?;
-    outcome.finish()
+    outcome.done(change, format!("abort {what}"), format!("aborted {what}"))
 }
 
 async fn find(

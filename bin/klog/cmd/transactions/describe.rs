@@ -7,7 +7,8 @@ use serde::Serialize;
 use crate::admin_args::{Common, admin};
 use crate::connect::explain;
 use crate::exit::advise;
-use crate::output::{Failures, Partitions, Row, Rows, by_topic, in_short, or_dash};
+use crate::omissions;
+use crate::output::{Partitions, Row, Rows, by_topic, in_short, or_dash};
 use crate::values;
 
 /// Show the state, age and partitions of transactions
@@ -98,18 +99,17 @@ fn row(described: TransactionDescription, now: Millis) -> DescribedId {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
-    let (mut rows, mut failures) = (Rows::new(args.common.format), Failures::default());
+    let mut rows = Rows::new(args.common.format);
     for (id, described) in admin.describe_transactions(&args.ids).await {
         match described {
             Ok(described) => rows.push(row(described, values::now()))?,
             Err(error) if error.code() == Some(ErrorCode::TransactionalIdNotFound) => {
-                failures.add(missing(&id));
+                omissions::add(missing(&id));
             }
-            Err(error) => failures.add(explain(error)),
+            Err(error) => omissions::add(explain(error)),
         }
     }
-    rows.finish()?;
-    failures.finish()
+    rows.finish()
 }
 
 /// The error for an id that no coordinator knows.

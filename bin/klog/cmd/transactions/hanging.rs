@@ -9,8 +9,9 @@ use serde::Serialize;
 use crate::admin_args::{Common, admin};
 use crate::cluster::{self, Partition};
 use crate::connect::explain;
+use crate::exit::advise;
 use crate::output::{ListFormat, Row, Rows, message, or_dash};
-use crate::values;
+use crate::{hidden, values};
 
 /// Find hanging transactions, which block consumers forever
 ///
@@ -104,6 +105,10 @@ fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let partitions = partitions(&admin, args.topic.as_ref(), args.broker).await?;
+    if let Some(broker) = args.broker.filter(|_| partitions.is_empty()) {
+        let error = anyhow::anyhow!("nothing was checked: broker {broker} has no such replica");
+        return Err(advise(error, "`klog cluster` shows all nodes"));
+    }
     let now = values::now();
     let max_timeout = i64::try_from(args.max_timeout.as_millis()).unwrap_or(i64::MAX);
     let idle_since = Millis(now.0.saturating_sub(max_timeout));
@@ -132,6 +137,7 @@ async fn partitions(
     let topics: Vec<TopicName> = match topic {
         Some(topic) => vec![topic.clone()],
         None => {
+            hidden::omit_topics(admin, "check").await?;
             let listed = admin.list_topics().await.map_err(explain)?;
             listed.into_iter().map(|topic| topic.name).collect()
         }

@@ -17,7 +17,7 @@ use crate::values;
   klog transactions list 'billing-.*' --format json")]
 pub struct Args {
     /// Only ids that match this regular expression completely
-    #[arg(value_name = "PATTERN")]
+    #[arg(value_name = "PATTERN", value_parser = values::no_glob)]
     pattern: Option<String>,
     /// Only ids in these states, separated by commas
     ///

@@ -86,7 +86,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             let would = format!("write user {user} into {folder}");
             outcome.done(change, would, format!("wrote user {user} into {folder}"))?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     let admin = admin(&args.common).await?;
     let known = admin.list_users().await.map_err(explain)?;
@@ -118,7 +118,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             }
         }
     }
-    outcome.finish()
+    Ok(())
 }
 
 fn write_offline(args: &Args, folder: &Path, password: &Secret) -> anyhow::Result<()> {

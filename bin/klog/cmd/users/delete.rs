@@ -6,6 +6,7 @@ use super::UserChange;
 use crate::admin_args::{Common, Destroy, admin};
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::Outcome;
 
 /// Delete users; their open connections remain
@@ -32,11 +33,11 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     for name in &args.names {
         if !known.iter().any(|user| user.name == *name) {
             let error = anyhow::anyhow!("user {name} does not exist");
-            outcome.failed(advise(error, "`klog users list` shows all users"));
+            omissions::add(advise(error, "`klog users list` shows all users"));
         }
     }
     if known.is_empty() {
-        return outcome.finish();
+        return Ok(());
     }
     if !dry_run {
         let mut names: Vec<&str> = known.iter().map(|user| user.name.as_str()).collect();
@@ -45,12 +46,12 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     }
     for ScramUser { name, mechanism, .. } in &known {
         if !dry_run && let Err(error) = admin.delete_password(name, *mechanism).await {
-            outcome.failed(explain(error).context(format!("cannot delete user {name}")));
+            omissions::add(explain(error).context(format!("cannot delete user {name}")));
             continue;
         }
         let change = UserChange { user: name, mechanism: mechanism.name(), change: "delete" };
         let user = format!("user {name} for {mechanism}");
         outcome.done(change, format!("delete {user}"), format!("deleted {user}"))?;
     }
-    outcome.finish()
+    Ok(())
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::MoveOptions;
 use crate::connect::explain;
 use crate::moves::{explain_move, release_leftovers};
+use crate::omissions;
 use crate::output::{Outcome, note};
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
@@ -43,7 +44,7 @@ pub async fn cancel(
             let would = format!("cancel the move of {topic}[{partition}]");
             outcome.done(CancelledMove::of(topic, *partition), would, String::new())?;
         }
-        return outcome.finish();
+        return Ok(());
     }
     for cancellation in klog_placement::cancel(admin, &moves).await.map_err(explain)? {
         match cancellation {
@@ -52,11 +53,13 @@ pub async fn cancel(
                 outcome.done(CancelledMove::of(&topic, partition), String::new(), did)?;
             }
             Cancellation::TooLate((topic, partition)) => {
-                note(format!("{topic}[{partition}] has just moved"));
+                omissions::add(anyhow::anyhow!(
+                    "cannot cancel the move of {topic}[{partition}]: it has just ended"
+                ));
             }
-            Cancellation::Failed(error) => outcome.failed(explain_move(error)),
+            Cancellation::Failed(error) => omissions::add(explain_move(error)),
         }
     }
     release_leftovers(admin, topic).await?;
-    outcome.finish()
+    Ok(())
 }

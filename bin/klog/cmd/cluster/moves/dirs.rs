@@ -1,12 +1,14 @@
 //! `klog cluster move --dir`
 
+use std::time::Duration;
+
 use klog_client::Admin;
 use klog_placement::{DirMove, DirMoves};
 use serde::Serialize;
 
 use super::MoveOptions;
 use crate::connect::explain;
-use crate::moves::report_failures;
+use crate::moves::{STALL_LIMIT, report_failures, stalled};
 use crate::output::{Progress, Row, Rows, count, note, size};
 
 #[derive(Serialize)]
@@ -63,8 +65,27 @@ pub async fn carry_out(
     let on_ended = |one: &DirMove, moved: usize| {
         progress.advance_to(one.copy_bytes, || format!("{} moved", count(moved, "replica")));
     };
-    moves.wait(admin, &on_ended).await.map_err(explain)?;
+    let limit = options.common.client.timeout.unwrap_or(STALL_LIMIT);
+    tokio::select! {
+        ended = moves.wait(admin, &on_ended) => ended.map_err(explain)?,
+        () = until_stalled(admin, limit) => return Err(stalled(limit)),
+    }
     progress.finish();
     note(format!("{} moved", count(moves.moved, "replica")));
     report_failures(moves.failures)
+}
+
+/// Ends once the unfinished copies have kept their sizes for `limit`.
+async fn until_stalled(admin: &Admin, limit: Duration) {
+    let mut before = None;
+    loop {
+        let dirs = admin.describe_log_dirs().await.unwrap_or_default();
+        let copies = dirs.iter().flat_map(|dir| &dir.partitions).filter(|it| it.future);
+        let sizes = Some(copies.map(|it| it.size_bytes).fold(0, i64::saturating_add));
+        if sizes == before {
+            return;
+        }
+        before = sizes;
+        tokio::time::sleep(limit).await;
+    }
 }

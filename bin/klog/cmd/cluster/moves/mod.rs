@@ -39,6 +39,7 @@ impl MoveOptions {
             format: self.common.format,
             throttle: self.throttle,
             shows_progress: wants_progress(log),
+            timeout: self.common.client.timeout,
             again: format!("{words}{throttle}"),
             undo: format!("{} --cancel", words.split(" --").next().unwrap_or(words)),
         }

@@ -18,7 +18,8 @@ use crate::selection::{Selected, selected};
 /// Move the replicas of a topic to other nodes, or to other disks of their nodes
 ///
 /// klog shows the plan with the bytes to copy, starts the move, and waits until it is done.
-/// Producers and consumers continue meanwhile.
+/// Producers and consumers continue meanwhile. The wait ends after 10m without progress, or after
+/// --timeout; the cluster keeps moving then.
 #[derive(clap::Args, Debug)]
 #[command(
     group = clap::ArgGroup::new("target").args(["to", "spread", "dir", "cancel"]).required(true),

@@ -76,8 +76,7 @@ pub async fn add(
         VoterChange { node: id, change: "add", address: Some(at.clone()) },
         format!("add node {id} at {at} to the voters"),
         format!("node {id} is a voter"),
-    )?;
-    outcome.finish()
+    )
 }
 
 pub async fn remove(
@@ -96,8 +95,7 @@ pub async fn remove(
         VoterChange { node: id, change: "remove", address: None },
         format!("remove node {id} from the voters"),
         format!("node {id} is no longer a voter"),
-    )?;
-    outcome.finish()
+    )
 }
 
 /// The directory id of a voter that the quorum can do without.
