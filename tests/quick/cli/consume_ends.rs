@@ -73,6 +73,15 @@ fn time_range_has_late_records_and_a_group_skips_none() {
 }
 
 #[test]
+fn timestamp_without_its_at_sign_is_refused() {
+    let (server, _data) = server();
+    server.produce("t", "a\n");
+    for options in ["--until 1700000000000", "-e -g g --reset newest -o 1700000000000"] {
+        User::at(&server.address).run(&format!("consume t {options}")).has(2, &["@1700000000000"]);
+    }
+}
+
+#[test]
 fn quiet_time_ends_every_reader_but_an_outage_fails() {
     let (server, _data) = server();
     let user = User::at(&server.address);

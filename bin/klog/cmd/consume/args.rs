@@ -352,8 +352,10 @@ impl From<AssignorName> for Assignor {
 #[derive(ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reset {
     /// The first record
+    #[value(aliases = ["oldest", "start", "beginning"])]
     Earliest,
     /// The end
+    #[value(aliases = ["newest", "end"])]
     Latest,
     /// Exit with an error
     Error,

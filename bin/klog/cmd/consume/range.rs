@@ -41,7 +41,7 @@ impl OffsetRange {
 pub struct OutOfRange {
     offset: i64,
     earliest: i64,
-    latest: i64,
+    pub latest: i64,
 }
 
 impl OutOfRange {

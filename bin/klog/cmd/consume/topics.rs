@@ -85,6 +85,14 @@ impl Planner {
         }
         let reset = self.args.explicit_reset.unwrap_or(OffsetReset::Error);
         let (mut found, out_of_range) = self.ranges(reset, partitions, self.now).await?;
+        let ends = found.values().map(|range| range.log_end);
+        let end = ends.chain(out_of_range.iter().map(|(_, error)| error.latest)).max().unwrap_or(0);
+        if let Some(StartPosition::Offset(offset)) = self.args.from {
+            values::check_offset("-o", offset, end)?;
+        }
+        if let Some(EndPosition::Offset(offset)) = self.args.until {
+            values::check_offset("--until", offset, end)?;
+        }
         let (mut deleted, mut future): (Vec<_>, Vec<_>) =
             out_of_range.into_iter().partition(|(_, error)| error.is_deleted());
         if self.args.explicit_reset.is_some() || (found.is_empty() && deleted.is_empty()) {
