@@ -5,8 +5,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
 
-use clap::error::ContextKind;
-use clap::{CommandFactory as _, Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
@@ -14,10 +13,10 @@ use crate::cmd::{
     man, mirror, perf_test, produce, profiles, quotas, schemas, serve, simulate, tokens, top,
     topics, transactions, users,
 };
-use crate::exit::{self, Hint as _, Kind, usage};
+use crate::exit::{self, Hint as _, usage};
+use crate::invocation::Invocation;
 use crate::logging::{self, Color, LogArgs, set_color};
-use crate::output::message;
-use crate::{complete, other_tools};
+use crate::{complete, refusal};
 
 /// A Kafka-compatible log: broker and clients in one binary
 ///
@@ -52,10 +51,13 @@ enum Command {
     Serve(serve::Args),
     Produce(produce::Args),
     Consume(consume::Args),
+    #[command(alias = "topic")]
     Topics(topics::Args),
+    #[command(alias = "group")]
     Groups(groups::Args),
     Transactions(transactions::Args),
     Schemas(schemas::Args),
+    #[command(alias = "acl")]
     Acls(acls::Args),
     Cluster(cluster::Args),
     Users(users::Args),
@@ -102,9 +104,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     {
         return crate::help::print_overview(&Cli::command(), args.len() == 1);
     }
-    let cli = match Cli::try_parse_from(&args) {
+    let cli = match parse(&args) {
         Ok(cli) => cli,
-        Err(error) => return refuse(&error, &args),
+        Err(error) => return refusal::print(error, &args),
     };
     logging::apply(&cli.log);
     if !cli.command.streams() {
@@ -140,6 +142,14 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     exit::conclude(result)
 }
 
+/// Parses the command line, and makes it the current [`Invocation`].
+fn parse(args: &[OsString]) -> Result<Cli, clap::Error> {
+    let mut klog = Cli::command();
+    let matches = klog.try_get_matches_from_mut(args)?;
+    Invocation::new(&klog, &matches).install();
+    Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut klog))
+}
+
 /// Finds the command for `topics create`, `topics-create` or `klog-topics-create`; klog itself for
 /// no words.
 ///
@@ -155,8 +165,10 @@ pub fn find_command(words: &[String]) -> anyhow::Result<clap::Command> {
     }
     while !rest.is_empty() {
         let after = |sub: &clap::Command| {
-            let after = rest.strip_prefix(sub.get_name())?;
-            (after.is_empty() || after.starts_with('-')).then(|| after.trim_start_matches('-'))
+            let names = std::iter::once(sub.get_name()).chain(sub.get_all_aliases());
+            let mut ends = names.filter_map(|name| rest.strip_prefix(name));
+            let after = ends.find(|after| after.is_empty() || after.starts_with('-'))?;
+            Some(after.trim_start_matches('-'))
         };
         // `delete-offsets` also begins with `delete`.
         let found = command.get_subcommands().filter_map(|sub| Some((sub, after(sub)?)));
@@ -243,72 +255,6 @@ fn log_option(text: &str, may_end: bool) -> Option<usize> {
     LogArgs::words_of_option(text).filter(|_| may_end)
 }
 
-/// Prints clap's answer: help to stdout, errors in klog's own form to stderr.
-fn refuse(error: &clap::Error, args: &[OsString]) -> ExitCode {
-    if !error.use_stderr() {
-        return match error.print() {
-            Err(e) if e.kind() != std::io::ErrorKind::BrokenPipe => {
-                exit::report(&anyhow::Error::from(e).context("cannot write to stdout"))
-            }
-            _ => ExitCode::SUCCESS,
-        };
-    }
-    let mut rendered = error.render().to_string();
-    if !args.iter().any(|arg| names_servers(arg)) {
-        // clap shows an option as required if the environment sets it.
-        rendered = rendered.replace(" --bootstrap-server <HOST:PORT[,…]>", "");
-    }
-    if rendered.starts_with("error: ") {
-        let mut lines = klog_style(&rendered);
-        if let Some(hint) = other_tools::hint(error, args) {
-            lines.retain(|line| !line.starts_with("hint: "));
-            lines.push(format!("hint: {hint}"));
-        }
-        if is_about_environment(error, args) {
-            lines.pop();
-            lines.push("hint: the value comes from KLOG_BOOTSTRAP_SERVERS".to_owned());
-        }
-        message(exit::styled(&lines));
-    } else {
-        // Without any arguments, clap answers with the help.
-        let _ = error.print();
-    }
-    Kind::Usage.into()
-}
-
-/// Whether the error is about servers that come from the environment.
-fn is_about_environment(error: &clap::Error, args: &[OsString]) -> bool {
-    let about_servers = error.context().any(|(kind, value)| {
-        kind == ContextKind::InvalidArg && value.to_string().contains("--bootstrap-server")
-    });
-    let typed = args.iter().any(|arg| names_servers(arg));
-    about_servers && !typed && std::env::var_os("KLOG_BOOTSTRAP_SERVERS").is_some()
-}
-
-/// Turns clap's `error: …`, `tip: …` and `Usage: …` into `klog: …`, `hint: …` and `usage: …`.
-fn klog_style(rendered: &str) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut hints = Vec::new();
-    for line in rendered.lines() {
-        if let Some(what) = line.strip_prefix("error: ") {
-            lines.push(format!("klog: {what}"));
-        } else if let Some(tip) = line.trim_start().strip_prefix("tip: ") {
-            // "to pass '--x' as a value, use '-- --x'" does not help after a typing error.
-            if !tip.starts_with("to pass ") {
-                hints.push(format!("hint: {tip}"));
-            }
-        } else if line.starts_with("For more information") {
-            if hints.is_empty() {
-                hints.push("hint: --help explains the options".to_owned());
-            }
-        } else if !line.is_empty() {
-            lines.push(line.replacen("Usage: ", "usage: ", 1));
-        }
-    }
-    lines.extend(hints);
-    lines
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -364,7 +310,8 @@ mod tests {
         assert_eq!(found("groups delete-offsets").as_deref(), Some("klog groups delete-offsets"));
         assert_eq!(found("dump-segment").as_deref(), Some("klog dump-segment"));
         assert_eq!(found("topics nope"), None);
-        assert_eq!(found("topic"), None);
+        assert_eq!(found("topic list").as_deref(), Some("klog topics list"));
+        assert_eq!(found("topi"), None);
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! The options of all commands that talk to a broker.
 
 use std::ffi::OsStr;
-use std::io::IsTerminal as _;
+use std::io::{IsTerminal as _, stderr, stdin, stdout};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 
-use crate::values;
+use crate::{invocation, values};
 
 /// The address of the cluster, and the client's properties.
 #[derive(Args, Debug, Clone)]
@@ -15,8 +15,9 @@ use crate::values;
 pub struct ClientArgs {
     /// Brokers to connect to first [default: 127.0.0.1:9092]
     ///
-    /// One reachable broker is enough: it reports the others. KLOG_BOOTSTRAP_SERVERS sets another
-    /// default; `bootstrap.servers` in -X or --command-config works too.
+    /// One reachable broker is enough: it reports the others. A host alone means port 9092.
+    /// KLOG_BOOTSTRAP_SERVERS sets another default; `bootstrap.servers` in -X or --command-config
+    /// works too.
     #[arg(
         short,
         long,
@@ -51,7 +52,8 @@ pub struct ClientArgs {
     /// Read client properties from a file in your config directory
     ///
     /// ~/.config/klog/profiles/NAME.properties, for example with the servers, the login and the
-    /// certificates of one cluster. -b and -X override it. KLOG_PROFILE sets a default.
+    /// certificates of one cluster. -b and -X override it. KLOG_PROFILE or `klog profiles use`
+    /// sets a default.
     #[arg(
         long,
         env = "KLOG_PROFILE",
@@ -78,9 +80,18 @@ impl ClientArgs {
 
     /// Time limit for brokers that refuse connections, if a person waits who gave no `--timeout`.
     pub fn patience(&self) -> Option<Duration> {
-        let typed = self.timeout.is_none() && std::io::stderr().is_terminal();
-        typed.then_some(Duration::from_secs(5))
+        patience().filter(|_| self.timeout.is_none())
     }
+}
+
+/// [`ClientArgs::patience`] of the running command. A person may redirect any stream, but hardly
+/// all three.
+pub fn patience() -> Option<Duration> {
+    let invocation = invocation::current();
+    let has_limit = invocation.is_typed("timeout")
+        || invocation.property(&["default.api.timeout.ms"]).is_some();
+    let has_terminal = stdin().is_terminal() || stdout().is_terminal() || stderr().is_terminal();
+    (has_terminal && !has_limit).then_some(Duration::from_secs(5))
 }
 
 const SHORT: [&str; 2] = ["-b", "-X"];

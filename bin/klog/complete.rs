@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use clap::{Arg, Command, CommandFactory as _, Parser};
+use clap::{Arg, Command, CommandFactory as _};
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, complete};
 use klog_base::Order as _;
 use klog_client::{Admin, ClientError};
@@ -14,8 +14,10 @@ use klog_config::TOPIC_KEYS;
 
 use crate::admin_args::client;
 use crate::cli::Cli;
-use crate::client_args::{ClientArgs, words_of_option};
+use crate::client_args::ClientArgs;
+use crate::invocation::Invocation;
 use crate::output::Stdout;
+use crate::profile;
 
 /// Set by the scripts in `completions/`.
 const VARIABLE: &str = "KLOG_COMPLETE";
@@ -123,6 +125,9 @@ fn with_candidates(arg: Arg, words: &Arc<Vec<OsString>>) -> Arg {
         }
     };
     match (value_name.as_deref().unwrap_or_default(), arg.get_id().as_str()) {
+        ("PROFILE", _) | (_, "profile") => arg.add(ArgValueCompleter::new(|typed: &OsStr| {
+            matching(typed, profile::names().into_iter().map(CompletionCandidate::new).collect())
+        })),
         ("TOPIC" | "T" | "T[:P,…]" | "FROM", _) | ("NAME", "name" | "names" | "topic") => {
             arg.add(ArgValueCompleter::new(move |typed: &OsStr| names(typed, &words, topics)))
         }
@@ -176,20 +181,8 @@ fn names<F: Future<Output = Result<Vec<String>, ClientError>>>(
 
 /// The options for the connection, from anywhere in the command line.
 fn connection(words: &[OsString]) -> Option<ClientArgs> {
-    #[derive(Parser)]
-    struct Connection {
-        #[command(flatten)]
-        client: ClientArgs,
-    }
-    let mut options = vec![OsString::from("klog")];
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
-        if let Some(count) = words_of_option(&word.to_string_lossy()) {
-            options.push(word.clone());
-            options.extend(words.by_ref().take(count - 1).cloned());
-        }
-    }
-    let client = Connection::try_parse_from(options).ok()?.client;
+    let (invocation, client) = Invocation::of_connection(words)?;
+    invocation.install();
     Some(ClientArgs { timeout: Some(PATIENCE), ..client })
 }
 

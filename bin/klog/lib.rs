@@ -2,8 +2,8 @@
 //! indicatif and anyhow.
 //!
 //! [`cli`] declares the commands, and [`cmd`] runs them. [`values`] parses the values of options,
-//! [`output`] prints, [`exit`] turns errors and [`omissions`] into messages and exit codes, and
-//! [`connect`] connects a client.
+//! [`output`] prints, [`exit`] turns errors and [`omissions`] into messages and exit codes,
+//! [`hints`] adds the cluster's options to the commands in them, and [`connect`] connects a client.
 
 mod admin_args;
 mod bucket;
@@ -15,6 +15,8 @@ mod complete;
 mod connect;
 mod exit;
 mod help;
+mod hints;
+mod invocation;
 mod logging;
 mod moves;
 mod named_configs;
@@ -25,6 +27,7 @@ mod producer_args;
 mod profile;
 mod queue;
 mod reach;
+mod refusal;
 mod schemas;
 mod security;
 mod selection;

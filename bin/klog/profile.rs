@@ -1,10 +1,14 @@
 //! Profiles: files with client properties in the user's config folder, one for each cluster.
 
+use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use anyhow::Context as _;
+
 use crate::exit::{Hint as _, usage};
+use crate::values;
 use klog_base::Order as _;
 
 /// The folder of the profiles, below `XDG_CONFIG_HOME`, or else `~/.config`.
@@ -28,7 +32,7 @@ pub fn file(name: &str) -> anyhow::Result<PathBuf> {
     if file.is_file() {
         return Ok(file);
     }
-    let known = names(&folder);
+    let known = names();
     let known = match known.is_empty() {
         true => format!("write the properties of its clients to {}", file.display()),
         false => {
@@ -38,15 +42,62 @@ pub fn file(name: &str) -> anyhow::Result<PathBuf> {
     Err(usage(format!("there is no profile {name}"))).hint(known)
 }
 
+/// The file with the name of the default profile.
+fn default_file() -> Option<PathBuf> {
+    Some(folder()?.with_file_name("default-profile"))
+}
+
+/// The profile of `klog profiles use`.
+///
+/// # Errors
+/// If the choice cannot be read, or the profile is gone: without it, a command would reach another
+/// cluster.
+pub fn default() -> anyhow::Result<Option<String>> {
+    const HINT: &str =
+        "`klog profiles use NAME` chooses another one, and `klog profiles use --none` none";
+    // A service may have a home that it cannot enter.
+    let Some(path) = default_file().filter(|it| it.symlink_metadata().is_ok()) else {
+        return Ok(None);
+    };
+    let text = std::fs::read_to_string(&path);
+    let text = text.with_context(|| format!("cannot read {}", path.display())).hint(HINT)?;
+    let Ok(name) = values::file_stem(text.trim()) else {
+        return Err(usage(format!("{} has no name of a profile", path.display()))).hint(HINT);
+    };
+    if file(&name).is_err() {
+        return Err(usage(format!("the default profile {name} does not exist"))).hint(HINT);
+    }
+    Ok(Some(name))
+}
+
+/// Chooses the default profile, or none.
+///
+/// # Errors
+/// If the choice cannot be written.
+pub fn set_default(name: Option<&str>) -> anyhow::Result<()> {
+    let path = default_file().context("a profile needs the variable HOME or XDG_CONFIG_HOME")?;
+    let write = |name: &str| {
+        // Other commands read the file at any time.
+        let mut next = tempfile::NamedTempFile::new_in(path.with_file_name("."))?;
+        writeln!(next, "{name}")?;
+        next.as_file().sync_all()?;
+        next.persist(&path).map(drop).map_err(|refused| refused.error)
+    };
+    match name.map_or_else(|| std::fs::remove_file(&path), write) {
+        Err(error) if name.is_none() && error.kind() == ErrorKind::NotFound => Ok(()),
+        changed => changed.with_context(|| format!("cannot change {}", path.display())),
+    }
+}
+
 /// Whether only this user and root can write a file, so that it may name a program.
 pub fn is_own(file: &Path) -> bool {
     let owners = [0, rustix::process::geteuid().as_raw()];
     file.metadata().is_ok_and(|it| owners.contains(&it.uid()) && it.mode() & 0o022 == 0)
 }
 
-/// The names of the profiles in a folder, sorted.
-pub fn names(folder: &Path) -> Vec<String> {
-    let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+/// The names of the profiles, sorted.
+pub fn names() -> Vec<String> {
+    let files = folder().and_then(|it| std::fs::read_dir(it).ok()).into_iter().flatten().flatten();
     let name = |file: std::fs::DirEntry| {
         let name = file.file_name().to_string_lossy().into_owned();
         name.strip_suffix(".properties").map(str::to_owned)

@@ -1,6 +1,6 @@
 //! The files of this checkout, and the klog that was built from them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -27,6 +27,12 @@ pub fn is_full_build() -> bool {
     !String::from_utf8_lossy(&version).contains("everyday build")
 }
 
+/// A config folder without profiles: the developer's default profile would outrank the variable
+/// that names a test's broker.
+pub fn no_profiles() -> PathBuf {
+    Path::new(binary()).with_file_name("no-profiles")
+}
+
 /// The program under test, without the developer's own settings.
 pub fn klog() -> Command {
     let mut command = Command::new(binary());
@@ -35,5 +41,6 @@ pub fn klog() -> Command {
     {
         command.env_remove(variable);
     }
+    command.env("XDG_CONFIG_HOME", no_profiles());
     command
 }

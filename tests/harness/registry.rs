@@ -70,6 +70,7 @@ impl RegistryNode {
         let mut bash = Command::new("bash");
         bash.args(["-eo", "pipefail", "-c", script])
             .current_dir(&self.folder)
+            .env("XDG_CONFIG_HOME", checkout::no_profiles())
             .env_remove("KLOG_PROFILE");
         bash.env("PATH", format!("{programs}:{}", std::env::var("PATH").expect("it is set")));
         bash.env("KLOG_BOOTSTRAP_SERVERS", self.broker.address())

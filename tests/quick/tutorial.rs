@@ -81,6 +81,7 @@ fn tutorial_prints_what_it_shows() {
     let mut bash = Command::new("timeout");
     bash.arg(PATIENCE.as_secs().to_string()).args(["bash", "-c", &format!("{PRELUDE}{script}")]);
     bash.current_dir(home.path()).env_remove("KLOG_PROFILE").env_remove("NOTIFY_SOCKET");
+    bash.env("XDG_CONFIG_HOME", checkout::no_profiles());
     bash.env("KLOG", checkout::binary()).env("KLOG_BOOTSTRAP_SERVERS", &peers[0]);
     let finished = run(&mut bash, b"", 2 * PATIENCE);
     let printed = String::from_utf8_lossy(&finished.stdout);

@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::builder::styling::{AnsiColor, Style};
-use klog_base::{printable, quoted};
+use klog_base::printable;
 use klog_client::Role;
 use klog_doctor::{Facts, Finding, Severity, Wording};
 use klog_survey::PATIENCE;
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::admin_args::{self, Common};
-use crate::client_args::{ClientArgs, names_servers};
 use crate::connect::Properties;
+use crate::hints::ClusterOptions;
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::{ListFormat, Row, Rows, Stdout, count, local_time, note};
 use crate::security::protocol_hint;
@@ -56,7 +56,7 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let (config, ()) = properties.configs(Role::Admin, within, |_| Ok(()))?;
     let facts = with_spinner(shows_progress, "examining the cluster", Facts::gather(config)).await;
 
-    let findings = klog_doctor::examine(&facts, wording(client));
+    let findings = klog_doctor::examine(&facts, wording());
     print(&findings, args.common.format)?;
     if let Some(path) = &args.bundle {
         save(path, &klog_doctor::bundle(&facts, &findings))?;
@@ -79,25 +79,8 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The findings' commands repeat -X only for the way to the cluster: other values may be passwords.
-fn wording(client: &ClientArgs) -> Wording {
-    // The variable ranks below a file; as -b it would outrank the file.
-    let is_typed = std::env::args_os().any(|word| names_servers(&word));
-    let servers = match is_typed && !client.bootstrap_server.is_empty() {
-        true => format!(" -b {}", quoted(client.bootstrap_server.join(","))),
-        false => String::new(),
-    };
-    let mut properties = match (&client.command_config, &client.profile) {
-        (Some(file), _) => format!(" --command-config {}", quoted(file)),
-        (None, Some(name)) => format!(" --profile {}", quoted(name)),
-        (None, None) => String::new(),
-    };
-    for (name, value) in &client.properties {
-        if ["klog.address.map", "klog.proxy"].contains(&name.as_str()) {
-            let value = if value.contains('@') { "URL" } else { value };
-            properties += &format!(" -X {}", quoted(format!("{name}={value}")));
-        }
-    }
+fn wording() -> Wording {
+    let ClusterOptions { servers, properties, .. } = ClusterOptions::current();
     Wording { servers, properties, time: |ms| local_time(Some(ms)), protocol_hint }
 }
 

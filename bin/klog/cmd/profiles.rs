@@ -18,9 +18,9 @@ use crate::connect::{Properties, connect, explain};
 use crate::exit::{Hint as _, usage};
 use crate::logging::LogArgs;
 use crate::output::{Failures, ListFormat, Row, Rows, note, or_dash};
-use crate::{admin_args, profile, values};
+use crate::{admin_args, omissions, profile, values};
 
-/// List, create and show the profiles that --profile selects
+/// List, create and show profiles, and choose the default
 ///
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
 /// `klog doctor --profile NAME` tries one.
@@ -30,7 +30,7 @@ use crate::{admin_args, profile, values};
     disable_help_subcommand = true,
     after_long_help = "Examples:
   klog profiles list
-  klog profiles show prod"
+  klog profiles use prod"
 )]
 pub struct Args {
     #[command(subcommand)]
@@ -65,13 +65,28 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         command_config: Option<PathBuf>,
     },
+    /// Choose the default profile
+    ///
+    /// Commands use it unless -b, --profile, --command-config or KLOG_PROFILE selects a cluster. It
+    /// outranks KLOG_BOOTSTRAP_SERVERS.
+    #[command(after_long_help = "Examples:
+  klog profiles use prod
+  klog profiles use --none")]
+    Use {
+        /// The profile
+        #[arg(value_name = "PROFILE", value_parser = values::file_stem, required_unless_present = "none")]
+        name: Option<String>,
+        /// Use no profile by default
+        #[arg(long, conflicts_with = "name")]
+        none: bool,
+    },
     /// Show the properties of a profile, without its secrets
     #[command(after_long_help = "Examples:
   klog profiles show prod
   klog profiles show prod --format json")]
     Show {
         /// The profile
-        #[arg(value_name = "NAME", value_parser = values::file_stem)]
+        #[arg(value_name = "PROFILE", value_parser = values::file_stem)]
         name: String,
     },
     /// Connect and log in with profiles
@@ -85,7 +100,7 @@ enum Command {
     )]
     Check {
         /// The profiles [default: all]
-        #[arg(value_name = "NAME", value_parser = values::file_stem)]
+        #[arg(value_name = "PROFILE", value_parser = values::file_stem)]
         names: Vec<String>,
         /// Time limit for each profile
         #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = values::duration)]
@@ -104,6 +119,8 @@ pub fn run(Args { command, format }: Args, log: &LogArgs) -> anyhow::Result<()> 
                     &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
                 )
             }
+            Command::Use { name: Some(name), .. } => use_by_default(&name),
+            Command::Use { name: None, .. } => use_none(),
             Command::Show { name } => show(&name, format),
             Command::Check { names, timeout } => check(names, timeout, format).await,
         }
@@ -148,6 +165,32 @@ fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn use_by_default(name: &str) -> anyhow::Result<()> {
+    let servers = config_of(name, Duration::from_secs(1))?.bootstrap;
+    // Its login would go to whichever broker a variable names.
+    if servers.is_empty() {
+        return Err(usage(format!("profile {name} names no servers")))
+            .hint(format!("add bootstrap.servers to {}", profile::file(name)?.display()));
+    }
+    profile::set_default(Some(name))?;
+    note(format!("the default profile is {name}, with the servers {}", servers.join(", ")));
+    note_variable(Some(name));
+    Ok(())
+}
+
+fn use_none() -> anyhow::Result<()> {
+    profile::set_default(None)?;
+    note("there is no default profile");
+    note_variable(None);
+    Ok(())
+}
+
+fn note_variable(chosen: Option<&str>) {
+    if let Some(other) = std::env::var("KLOG_PROFILE").ok().filter(|it| Some(&**it) != chosen) {
+        note(format!("KLOG_PROFILE selects {other} in this shell; `unset KLOG_PROFILE` ends that"));
+    }
+}
+
 /// A key or a value of a Java properties file.
 fn escaped(text: &str) -> String {
     let letter = |(at, unit): (usize, u16)| match u8::try_from(unit) {
@@ -156,10 +199,6 @@ fn escaped(text: &str) -> String {
         _ => format!("\\u{unit:04x}"),
     };
     text.encode_utf16().enumerate().map(letter).collect()
-}
-
-fn all_names() -> Vec<String> {
-    profile::folder().map(|folder| profile::names(&folder)).unwrap_or_default()
 }
 
 fn no_profiles() -> String {
@@ -187,7 +226,7 @@ fn config_of(name: &str, timeout: Duration) -> anyhow::Result<ClientConfig> {
 #[derive(Default, Serialize)]
 struct Listed {
     profile: String,
-    /// Whether KLOG_PROFILE names it.
+    /// Whether KLOG_PROFILE, or else `klog profiles use`, selects it.
     default: bool,
     servers: Vec<String>,
     protocol: Option<&'static str>,
@@ -202,7 +241,9 @@ impl Row for Listed {
     const TEXT: &'static [&'static str] = &["servers", "remark"];
 
     fn cells(&self) -> Vec<String> {
-        let remark = (!self.valid).then_some("not valid").or(self.default.then_some("default"));
+        let remarks = [self.default.then_some("default"), (!self.valid).then_some("not valid")];
+        let remark = Some(Vec::from_iter(remarks.into_iter().flatten()).join(", "));
+        let remark = remark.filter(|remark| !remark.is_empty());
         let servers = Some(self.servers.join(", ")).filter(|servers| !servers.is_empty());
         let (protocol, mechanism) = (or_dash(&self.protocol), or_dash(&self.mechanism));
         vec![self.profile.clone(), or_dash(&servers), protocol, mechanism, or_dash(&remark)]
@@ -215,8 +256,13 @@ impl Row for Listed {
 
 fn list(format: ListFormat) -> anyhow::Result<()> {
     let (mut rows, mut invalid) = (Rows::new(format), None);
-    for name in all_names() {
-        let default = std::env::var("KLOG_PROFILE").is_ok_and(|default| default == name);
+    let saved = profile::default().unwrap_or_else(|error| {
+        omissions::add(error);
+        None
+    });
+    let chosen = std::env::var("KLOG_PROFILE").ok().or(saved);
+    for name in profile::names() {
+        let default = chosen.as_ref() == Some(&name);
         let file = profile::folder().unwrap_or_default().join(format!("{name}.properties"));
         let mut row = Listed { profile: name.clone(), default, file, ..Listed::default() };
         match config_of(&name, Duration::from_secs(1)) {
@@ -318,7 +364,7 @@ impl Row for Checked {
 
 async fn check(names: Vec<String>, timeout: Duration, format: ListFormat) -> anyhow::Result<()> {
     names.iter().try_for_each(|name| profile::file(name).map(drop))?;
-    let names = if names.is_empty() { all_names() } else { names };
+    let names = if names.is_empty() { profile::names() } else { names };
     let (mut rows, mut failures) = (Rows::new(format), Failures::default());
     for name in names {
         let mut row = Checked { profile: name.clone(), ..Checked::default() };

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use parking_lot::Mutex;
 
+use crate::hints::name_cluster;
 use klog_base::printable_message;
 
 const CLEAR_LINE: &str = "\r\x1b[2K";
@@ -27,6 +28,11 @@ pub fn set_quiet(quiet: bool) {
 
 /// Prints a line that the user has to see.
 pub fn message(text: impl Display) {
+    write_line(&text.to_string());
+}
+
+fn write_line(text: &str) {
+    let text = name_cluster(text);
     let mut bar_shown = BAR_SHOWN.lock();
     clear_bar(&mut bar_shown);
     // A closed stderr is no reason to fail.
@@ -70,9 +76,11 @@ pub struct LogWriter;
 
 impl Write for LogWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        let text = String::from_utf8_lossy(line);
+        let text = name_cluster(&text);
         let mut bar_shown = BAR_SHOWN.lock();
         clear_bar(&mut bar_shown);
-        io::stderr().write(line)
+        io::stderr().write_all(text.as_bytes()).map(|()| line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {

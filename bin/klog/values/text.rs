@@ -49,7 +49,7 @@ pub fn server(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// `HOST:PORT[,…]`. Also accepts `PLAINTEXT://HOST:PORT`, white space and empty items, as people
+/// `HOST[:PORT][,…]`, by default with port 9092. Also accepts `PLAINTEXT://HOST:PORT`, white space and empty items, as people
 /// copy them from `advertised.listeners` or from a file saved on Windows.
 pub fn servers(text: &str) -> Result<String, String> {
     let items = text.split(|c: char| c == ',' || c.is_whitespace() || c == '\u{feff}');
@@ -58,8 +58,8 @@ pub fn servers(text: &str) -> Result<String, String> {
         if let Some((protocol @ ("http" | "https"), _)) = item.split_once("://") {
             return Err(format!("give HOST:PORT, without {protocol}://"));
         }
-        if !address.contains(':') || address.ends_with(']') {
-            return Err(format!("the port is missing, for example {address}:9092"));
+        if address.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Err(format!("the host is missing, for example localhost:{address}"));
         }
     }
     match parse_bootstrap_servers(text) {
@@ -111,8 +111,8 @@ mod tests {
             assert_eq!(servers(text).as_deref(), Ok("a:1,b:2"), "{text:?}");
         }
         assert_eq!(servers("[::1]:9092").as_deref(), Ok("[::1]:9092"));
-        for bad in ["", ",", "localhost", "PLAINTEXT://a", "[::1]", ":9092", "a:port", "SSL://a:1"]
-        {
+        assert_eq!(servers("a,PLAINTEXT://b,[::1]").as_deref(), Ok("a:9092,b:9092,[::1]:9092"));
+        for bad in ["", ",", "9092", "a 9092", "a:", ":9092", "a:port", "SSL://a:1"] {
             let error = servers(bad).unwrap_err();
             assert!(error.contains(":9092"), "{bad:?}: {error}");
         }

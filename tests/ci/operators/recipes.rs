@@ -48,6 +48,7 @@ fn shell(nodes: &Nodes, line: &str) {
     let script = format!("klog() {{ {} \"$@\"; }}; {line}", checkout::binary());
     let mut command = Command::new("bash");
     let servers = Some(nodes.bootstrap()).filter(|servers| !servers.is_empty());
+    command.env("XDG_CONFIG_HOME", harness::checkout::no_profiles());
     command.args(["-c", &script]).envs(servers.map(|servers| ("KLOG_BOOTSTRAP_SERVERS", servers)));
     run(&mut command, b"", PATIENCE).output();
 }

@@ -101,7 +101,8 @@ fn interrupted_removal_shows_its_cordon_and_is_cancelled() {
     let running = Running::start(&mut remove, b"");
     until("the move runs", || (nodes.json("cluster")[0]["moving"] == 1).then_some(()));
     let said = running.stop(harness::wait::PATIENCE).stderr;
-    assert!(said.contains("`klog cluster remove 3 --cancel`"), "{said}");
+    let undo = format!("`klog cluster remove 3 --cancel -b {}`", nodes.bootstrap());
+    assert!(said.contains(&undo), "{said}");
     assert!(nodes.klog("cluster").stderr.contains("node 3 is cordoned"));
     nodes.klog("cluster remove 3 --cancel").text();
     until("nothing is left", || {

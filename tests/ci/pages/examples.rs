@@ -35,6 +35,7 @@ fn readme_examples_work_as_typed() {
     let script = format!("set -eux -o pipefail\ntrap 'kill %1' EXIT\n{examples}");
     let mut command = Command::new("bash");
     command.args(["-c", &script]).current_dir(home.path());
+    command.env("XDG_CONFIG_HOME", harness::checkout::no_profiles());
     command.env_remove("LD_LIBRARY_PATH").env("PATH", path).env("KLOG_BOOTSTRAP_SERVERS", &address);
     let printed = run(&mut command, b"", harness::wait::PATIENCE).text();
     assert!(printed.contains("a Kafka-compatible log"), "kcat printed no README\n{printed}");

@@ -40,6 +40,7 @@ fn printed(page: &str) -> String {
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").expect("there is a PATH"));
     let mut bash = Command::new("timeout");
     bash.args(["120", "bash", "-c", &script]).current_dir(home.path());
+    bash.env("XDG_CONFIG_HOME", harness::checkout::no_profiles());
     bash.env("PATH", path).env("KLOG_BOOTSTRAP_SERVERS", &address).env("NO_COLOR", "1");
     let output = bash.output().expect("bash runs");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();

@@ -13,6 +13,7 @@ mod exit_codes;
 mod forensics_page;
 mod generated;
 mod groups;
+mod hints;
 mod init;
 mod mirror;
 mod mirror_gaps;

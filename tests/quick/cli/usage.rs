@@ -1,14 +1,18 @@
 //! Errors in the command line, and missing brokers.
 
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
+use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use harness::assert_speed;
 use harness::checkout;
-use harness::server::{fresh, klog_assert, refusing, stderr};
+use harness::mirror::{command, klog_in};
+use harness::server::{Server, fresh, klog_assert, refusing, stderr};
+
+use super::terminal::Terminal;
 
 /// The error of a command line that klog refuses.
 fn refused(args: &[&str]) -> String {
@@ -53,8 +57,12 @@ fn refused_property_is_explained() {
 }
 
 #[test]
-fn server_without_port_is_refused_with_an_example() {
-    assert!(refused(&["topics", "list", "-b", "localhost"]).contains("localhost:9092"));
+fn host_alone_means_port_9092() {
+    let home = tempfile::tempdir().expect("a folder");
+    klog_in(home.path(), "profiles create lab -b localhost,[::1]", "").output();
+    let shown = klog_in(home.path(), "profiles show lab", "").text();
+    assert!(shown.contains("localhost:9092,[::1]:9092"), "{shown}");
+    assert!(refused(&["topics", "list", "-b", "9093"]).contains("localhost:9093"));
 }
 
 #[test]
@@ -75,6 +83,41 @@ fn missing_broker_is_answered_with_the_start_command() {
         let said = stderr(&assert);
         assert!(said.starts_with(&format!("klog: no broker answers at {address}")), "{said}");
         assert!(said.contains("hint: start a broker with `klog serve`"), "{said}");
+    }
+}
+
+#[test]
+fn script_hears_of_a_missing_broker_and_waits_for_it() {
+    let (address, held) = refusing();
+    let mut list = command(&format!("topics list -b {address}"));
+    list.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut list = list.spawn().expect("klog runs");
+    let mut lines = BufReader::new(list.stderr.take().expect("a pipe")).lines();
+    let said: Vec<String> = lines.by_ref().take(2).map(|line| line.expect("text")).collect();
+    assert!(said[0].contains("refused") && said[0].contains("retrying for 30s"), "{said:?}");
+    assert!(said[1].starts_with("hint: start a broker with `klog serve`"), "{said:?}");
+    drop(held);
+    let data = tempfile::tempdir().expect("a folder");
+    let _server = Server::start_at(data.path(), &address);
+    assert!(list.wait().expect("it ends").success());
+}
+
+#[test]
+fn person_with_redirected_output_waits_five_seconds() {
+    let (address, _held) = refusing();
+    let terminal = Terminal::open();
+    for (line, wanted) in [
+        ("topics list", "retrying for 5s"),
+        ("perf-test produce --topic t", "retrying for 5s"),
+        ("topics list --timeout 1m", "retrying for 60s"),
+    ] {
+        let mut klog = command(&format!("{line} -b {address}"));
+        klog.stdin(terminal.stream()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let mut klog = klog.spawn().expect("klog runs");
+        let first = BufReader::new(klog.stderr.take().expect("a pipe")).lines().next();
+        klog.kill().and_then(|()| klog.wait()).expect("it ends");
+        let first = first.expect("a line").expect("text");
+        assert!(first.contains(wanted), "{line}: {first}");
     }
 }
 
@@ -175,13 +218,13 @@ fn silent_port_is_not_reported_as_closed() {
 
 #[test]
 fn invalid_server_of_the_environment_is_located() {
-    for wrong in ["", "localhost"] {
+    for wrong in ["", "9092"] {
         let mut command = klog_assert(["topics", "list"]);
         let said = stderr(&command.env("KLOG_BOOTSTRAP_SERVERS", wrong).assert().code(2));
         assert!(said.contains("localhost:9092"), "{said}");
         assert!(said.contains("comes from KLOG_BOOTSTRAP_SERVERS"), "{said}");
     }
-    let mut command = klog_assert(["topics", "list", "-b", "other"]);
+    let mut command = klog_assert(["topics", "list", "-b", "other:"]);
     let said = stderr(&command.env("KLOG_BOOTSTRAP_SERVERS", "localhost:1").assert().code(2));
     assert!(!said.contains("comes from"), "{said}");
     // clap would show the option as required, because the environment sets it.
@@ -239,14 +282,63 @@ fn syntax_of_other_tools_is_answered_with_hints() {
         ("groups --describe --group billing", "`klog groups describe billing`"),
         ("groups describe --all-groups", "`klog groups list --lag`"),
         ("perf-test produce load", "--topic load"),
-        ("produce events day.txt", "`klog produce events < day.txt`"),
         ("topics alter events -p 3", "--partitions 3"),
         ("-C -t events", "`klog consume events`"),
-        ("-b localhost:9092", "`klog topics list`"),
+        ("-b localhost:9092", "`klog topics list -b localhost:9092`"),
+        ("-b a:1 -C -t events", "`klog consume events -b a:1`"),
+        ("consume -t events --brokers a:1", "`klog consume events -b a:1`"),
+        ("topics --create --topic e --partitions 3", "`klog topics create e --partitions 3`"),
+        ("serve -X num.partitions=3", "--set num.partitions=3"),
+        ("serve --override ssl.key.password=planted", "--set KEY=VALUE"),
+        ("serve --port 9093", "--listen 127.0.0.1:9093"),
+        ("consume t --timeout-ms 1000", "--idle 1000ms"),
+        ("consume t --property print.key=true", r"-K '\t'"),
+        ("consume t --formatter-property print.offset=true", "--template"),
+        ("produce t --property parse.key=true --property key.separator=:", "-K : splits"),
+        ("consume t --print-keys", r"-K '\t'"),
+        ("consume t -G billing", "-g billing"),
+        ("consume t -J", "--format json"),
+        ("consume t -o json", "--format json"),
+        ("topics list --json", "--format json"),
+        ("groups reset g --topic t --to-earliest", "--to earliest; klog commits at once"),
+        ("groups reset g --topic t --to latest --execute", "klog commits at once"),
+        ("groups reset g --topic t --shift-by 5", "--to +5"),
+        ("dump-segment --files 0.log", "`klog dump-segment 0.log`"),
+        ("acls create --allow-principal User:a --topic t", "--on topic:t"),
+        ("start", "`klog serve`"),
+        ("brokers", "`klog cluster`"),
+        ("version", "`klog --version`"),
+        ("get topics", "`klog topics list`"),
+        ("describe topic orders", "`klog topics describe orders`"),
+        ("group seek g", "`klog groups reset"),
     ] {
         let said = refused(&typed.split(' ').collect::<Vec<_>>());
         assert!(said.contains(hint), "{typed}: {said}");
+        assert!(!said.contains("did you mean") && !said.contains("planted"), "{typed}: {said}");
     }
+}
+
+#[test]
+fn word_that_only_looks_alike_gets_no_suggestion() {
+    for (typed, alike) in [
+        ("transfer", "transactions"),
+        ("consume t --print-size", "--partition"),
+        ("dump-segment . --tiers", "--times"),
+        ("serve --json", "--format"),
+    ] {
+        let said = refused(&typed.split(' ').collect::<Vec<_>>());
+        assert!(!said.contains(alike) && said.contains("hint: --help"), "{typed}: {said}");
+    }
+}
+
+#[test]
+fn singular_names_of_commands_are_hidden_aliases() {
+    let (server, _data) = fresh();
+    server.output_of(["topic", "create", "orders"]);
+    assert!(server.output_of(["topic", "list"]).contains("orders"));
+    server.output_of(["group", "list"]);
+    assert_eq!(server.output_of(["help", "acl"]), server.output_of(["acls", "--help"]));
+    assert!(!server.output_of(["help"]).contains("alias"));
 }
 
 #[test]

@@ -215,7 +215,10 @@ async fn change(
     let place = node.map_or("all nodes".to_owned(), |node| format!("node {node}"));
     for (_, changed) in admin.alter_configs(&wanted, dry_run).await.map_err(explain)? {
         let id = node.map_or("N".to_owned(), |node| node.to_string());
-        let refused = |error| {
+        let refused = |error: klog_client::ClientError| {
+            if error.withheld().is_some() {
+                return explain(error);
+            }
             advise(
                 explain(error),
                 format!("`klog cluster configs --node {id} --all` lists all configs"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
+use klog_base::ErrorCode;
 use klog_client::{Admin, FeatureDowngrade, FeatureUpdate, Features};
 use serde::Serialize;
 
@@ -150,10 +151,10 @@ async fn set(
     let updated = admin.update_features(&updates, dry_run).await;
     updated
         .map_err(|error| match error.code() {
-            Some(_) => {
+            Some(code) if code != ErrorCode::ClusterAuthorizationFailed => {
                 advise(error, "`klog cluster features` shows the levels that all brokers support")
             }
-            None => explain(error),
+            _ => explain(error),
         })
         .context("cannot change the features")?;
     let mut outcome = Outcome::new(dry_run, format);

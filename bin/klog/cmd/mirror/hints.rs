@@ -4,8 +4,9 @@ use klog_mirror::{FolderError, GroupRefusal, MirrorError, SchemaFault, Side, Ste
 
 use super::Args;
 use super::sides::SideArgs;
-use crate::connect;
+use crate::connect::{self, Failure};
 use crate::exit::advise;
+use crate::hints::ClusterOptions;
 use crate::output::Failures;
 
 const EARLIER_TOPIC: &str = "the target has the records of the earlier topic";
@@ -19,9 +20,11 @@ pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
             failures.finish().err().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"))
         }
         MirrorError::Request { step, source } | MirrorError::TopicRefused { step, source, .. } => {
-            connect::explain(*source).context(step)
+            explain_step(step, (*source).into(), args)
         }
-        MirrorError::StateNotStored(source) => connect::explain(*source).context(Step::StoreState),
+        MirrorError::StateNotStored(source) => {
+            explain_step(Step::StoreState, (*source).into(), args)
+        }
         // All permissions at once, so that the operator need not find them one by one.
         MirrorError::StateDenied { mirror, source } => {
             let hint = format!(
@@ -37,6 +40,30 @@ pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
             }
         }
     }
+}
+
+/// The hint for a failed request names its side, and the permission that the step needs.
+fn explain_step(step: Step, error: Failure, args: &Args) -> anyhow::Error {
+    let (side, operations) = match step {
+        Step::ListTopics(Side::Source)
+        | Step::DescribeTopics(Side::Source)
+        | Step::ListOffsets(Side::Source) => (Side::Source, "read"),
+        Step::ListTopics(side)
+        | Step::DescribeTopics(side)
+        | Step::ListOffsets(side)
+        | Step::ReadGroups(side) => (side, "describe"),
+        Step::ReadConfigs(side) => (side, "describe-configs"),
+        Step::Fetch(side) => (side, "read"),
+        Step::DescribeTarget => (Side::Target, "describe"),
+        Step::CreateTopics | Step::CreateTopic(_) => (Side::Target, "create"),
+        Step::AddPartitions | Step::AddPartitionsTo(_) => (Side::Target, "alter"),
+        Step::ChangePolicy(_) => (Side::Target, "alter-configs"),
+        Step::DescribeProducers | Step::CommitOffsets => (Side::Target, "read"),
+        Step::InitProducerId | Step::Produce | Step::StoreState => (Side::Target, "write"),
+    };
+    let properties = SideArgs::of(args, side).options();
+    let cluster = ClusterOptions { properties, ..ClusterOptions::default() };
+    connect::explain_at(error, &cluster, operations).context(step)
 }
 
 /// `there` are the options for the target.
