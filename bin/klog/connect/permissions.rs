@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn table_has_only_commands_and_arguments_that_exist() {
         for (words, when, ..) in NEEDS {
-            let command = find_command(&[(*words).to_owned()]).unwrap();
+            let command = find_command(&[words.replace(' ', "-")]).unwrap();
             let arguments = match when {
                 Always => &[],
                 With(arguments) => *arguments,

@@ -133,20 +133,25 @@ impl<'a> TypedLine<'a> {
             "topic" => quoted(self.value_of(&TOPIC).unwrap_or("TOPIC")),
             "group" => quoted(self.value_of(&GROUP).unwrap_or("GROUP")),
             "separator" => separator(self.value_of(&["key.separator", "--separator"])),
-            "rest" => {
-                let mut rest = String::new();
-                for word in self.own_words() {
-                    let (name, joined) = split(word);
-                    let is_name = name == "--topic" || name == "--group";
-                    let word = if is_name { joined } else { Some(word) };
-                    if let Some(word) = word.filter(|word| !foreign.iter().any(|it| it == word)) {
-                        rest += &format!(" {}", shown(word).as_deref().unwrap_or("SECRET"));
-                    }
-                }
-                rest
-            }
+            "rest" => self.rest(foreign),
             _ => return None,
         })
+    }
+
+    /// The words beside `foreign`, each after a space. klog needs no option for a name.
+    fn rest(&self, foreign: &[String]) -> String {
+        let mut rest = String::new();
+        let mut follows_secret_option = false;
+        for word in self.own_words() {
+            let (name, joined) = split(word);
+            let kept = if name == "--topic" || name == "--group" { joined } else { Some(word) };
+            if let Some(kept) = kept.filter(|kept| !foreign.iter().any(|it| it == kept)) {
+                let text = shown(kept).filter(|_| !follows_secret_option);
+                rest += &format!(" {}", text.as_deref().unwrap_or("SECRET"));
+            }
+            follows_secret_option = is_option(word) && joined.is_none() && is_secret(word, "");
+        }
+        rest
     }
 }
 

@@ -310,6 +310,7 @@ fn syntax_of_other_tools_is_answered_with_hints() {
         ("version", "`klog --version`"),
         ("get topics", "`klog topics list`"),
         ("describe topic orders", "`klog topics describe orders`"),
+        ("create topic t --password planted", "`klog topics create t"),
         ("group seek g", "`klog groups reset"),
     ] {
         let said = refused(&typed.split(' ').collect::<Vec<_>>());
