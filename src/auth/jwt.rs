@@ -54,6 +54,7 @@ pub enum TokenFault {
     )]
     Algorithm,
     /// The issuer may have new keys: they have to be read before the token is checked again.
+    /// Kafka refuses such a login, and Java's clients then give up.
     #[error("the keys of the token's issuer have to be read first")]
     KeysOutdated,
     #[error("the token is not signed with a key of the issuer")]

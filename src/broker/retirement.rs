@@ -1,5 +1,8 @@
-//! Keeps a directory out of its cluster once its node was removed or replaced, or runs twice. Otherwise
-//! a service manager that starts it again would give it the id at the next restart of the real node.
+//! Keeps a directory out of its cluster once its node was removed or replaced, or runs twice.
+//! Otherwise a service manager that starts it again would give it the id at the next restart of the
+//! real node.
+//!
+//! The mark is a file in the directory and no metadata record, so an operator undoes it with `rm`.
 
 use std::path::Path;
 use std::time::Duration;

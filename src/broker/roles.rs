@@ -1,5 +1,8 @@
 //! Opens the metadata and the log directories of a starting node, and registers its broker: one
 //! function for a node that is only a broker, and one for a node with a controller.
+//!
+//! A single node is a cluster of one: it registers with the same commands, in its own metadata log,
+//! but sends no heartbeats.
 
 use std::sync::Arc;
 

@@ -4,6 +4,9 @@
 //!
 //! The first generation is the cluster id, and has no record. Later ones are stored like an entry of
 //! the trash: as the configs of a topic with an invalid name.
+//!
+//! Raft's messages carry no generation: `klog cluster recover` raises the quorum's epoch far beyond
+//! that of the old branch instead.
 
 use super::MetadataRecord;
 use super::configs::change_configs;

@@ -23,7 +23,8 @@ use klog_record::{
 };
 use klog_schema::StepBudget;
 
-/// Far above the ids that a controller gives to producers.
+/// Far above the ids that a controller gives to producers. Each write leaves one producer in the
+/// partition until `producer.id.expiration.ms` has passed.
 const BASE_PRODUCER_ID: i64 = 1 << 62;
 /// How long a request waits for the topic. Clients give up after 30 s or more.
 const PATIENCE: Duration = Duration::from_secs(20);

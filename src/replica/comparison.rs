@@ -5,6 +5,8 @@
 //! complete. Of two logs, the one whose last record has the later epoch, or else the longer one, has
 //! all committed records of the other. Taking that log over is therefore safe for a complete replica,
 //! and makes an incomplete one whole.
+//!
+//! The controller compares nothing, so the check also works under Apache Kafka's controllers.
 
 use super::{Applied, ApplyError, Assignment, FetchPosition, LeaderData, Replica, Role};
 use klog_base::{LeaderEpoch, Millis, Offset};

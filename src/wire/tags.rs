@@ -10,9 +10,10 @@ use super::schema::Schema;
 use super::value::{PutError, Value, Wire};
 use klog_base::{Cursor, put_uvarint};
 
-/// The tag of what klog adds to Kafka's structures. Kafka counts its own tags from 0.
+/// The tag of klog's additions to Kafka's structures. Apache Kafka skips unknown tags, and counts
+/// its own from 0.
 const KLOG_TAG: u32 = 0x6b6c;
-/// A second tag, for structures in which released nodes take the first one for a flag.
+/// Newer fields use a second tag, because older nodes read the first as a flag.
 const KLOG_DETAIL_TAG: u32 = KLOG_TAG + 1;
 
 /// Tagged fields that klog does not know, in ascending order of tag. An empty one takes one word.

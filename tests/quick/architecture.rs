@@ -172,7 +172,7 @@ fn cycles(mut imports: BTreeSet<(String, String)>) -> BTreeSet<(String, String)>
 
 #[test]
 fn files_named_in_the_documents_exist() {
-    for page in ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/internals.md"] {
+    for page in ["ARCHITECTURE.md", "CONTRIBUTING.md"] {
         let text = read(page);
         let words = text.split(|c: char| !(is_word(c) || "/.<>-".contains(c)));
         let missing: Vec<&str> = words

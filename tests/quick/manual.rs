@@ -211,10 +211,10 @@ fn read_page(path: &Path) -> Page {
     Page::parse(&name.to_string_lossy(), &text)
 }
 
-/// The pages for users. `internals.md` is for people who change klog.
+/// The pages for users.
 fn manual() -> Vec<Page> {
     let mut paths = files_in("docs");
-    paths.retain(|it| it.extension().is_some_and(|it| it == "md") && !it.ends_with("internals.md"));
+    paths.retain(|it| it.extension().is_some_and(|it| it == "md"));
     paths.extend(["README.md", "CHANGELOG.md"].map(|name| checkout::root().join(name)));
     paths.iter().map(|path| read_page(path)).collect()
 }

@@ -19,6 +19,7 @@ use klog_wire::share_group_heartbeat::{
     Assignment, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse, TopicPartitions,
 };
 
+/// The heartbeat interval while the group's states change: the member's partitions follow soon.
 const SOON_MS: i32 = 100;
 
 pub fn handle(call: Call<ShareGroupHeartbeatRequest>) -> Reply<ShareGroupHeartbeatResponse> {

@@ -41,6 +41,8 @@ impl GroupCoordinator {
     ) -> Result<(HeartbeatReply, Durable), ConsumerGroupError> {
         let not_here = |code| ConsumerGroupError::new(code, String::new());
         let partition = self.partition(id).map_err(not_here)?;
+        // For an unknown group, UNKNOWN_MEMBER_ID makes the member join again. Kafka's
+        // GROUP_ID_NOT_FOUND would stop the member.
         let found = match heartbeat.epoch == 0 {
             true => self.find_or_create(&partition, id),
             false => partition.find(id).ok_or_else(|| {

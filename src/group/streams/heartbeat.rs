@@ -156,6 +156,7 @@ impl StreamsGroup {
         self.renew_session(id, settings.session_timeout_ms, now);
         let current = self.persisted.members.get(id).map(|member| &member.current);
         let told = current.filter(|current| {
+            // A member that reports other tasks may have missed the last reply too.
             let differs = heartbeat.owned.as_ref().is_some_and(|owned| *owned != current.assigned);
             differs || known.as_ref() != Some(&current.assigned)
         });

@@ -240,6 +240,7 @@ impl LogDir {
         self.checkpoints.cleaned.set(&*self.os.disk, partition, to)
     }
 
+    /// Makes the next start write the recovered data again: Linux marks the lost pages as clean.
     fn record_fsync_failure(&self) {
         let path = self.folder.join(FSYNC_FAILED);
         if let Err(error) = self.os.disk.open(&path, OpenMode::Create) {

@@ -56,6 +56,9 @@ pub(crate) fn is_loop() -> bool {
 
 /// Runs `work`, which may wait for a disk or a lock. On a loop, another thread serves the other
 /// tasks meanwhile.
+///
+/// Syncs, rolls and reads of uncached data belong here; an append to the page cache does not. Up to
+/// 512 calls of a loop can wait at once, which is tokio's limit for blocking threads.
 pub fn aside<T>(work: impl FnOnce() -> T) -> T {
     fn run(work: &mut dyn FnMut()) {
         if is_loop() { tokio::task::block_in_place(work) } else { work() }

@@ -27,7 +27,8 @@ impl Partitions {
         has_others
     }
 
-    /// Tells the controller that this broker cannot lead a partition, unless it knows.
+    /// Tells the controller that this broker cannot lead a partition, unless it knows. The report
+    /// is that of a failed disk, so Apache Kafka's controllers do not elect the replica either.
     pub(super) fn report_lost(&self, topic: &Topic, record: &PartitionRecord) {
         if self.own_dir(record) != Some(LOST) {
             let partition = record.partition_id;

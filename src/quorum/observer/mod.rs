@@ -1,6 +1,9 @@
 //! The metadata store of a broker whose controllers are other nodes. A thread of its own runs an
 //! observer of the quorum and publishes the image. Nothing is stored on disk: each start begins with
 //! the controllers' newest snapshot.
+//!
+//! A `__cluster_metadata-0` that Kafka's broker has left stays untouched, and so valid for the way
+//! back to Kafka.
 
 mod cluster_id;
 mod controller_link;
