@@ -19,7 +19,7 @@
 //!
 //! **TLS and SASL** are part of [`ClientConfig::security`].
 //!
-//! The client runs on the tokio runtime that it was connected on; [`runtime`] makes one of a
+//! The client spawns each background task on the caller's tokio runtime; [`runtime`] makes one of a
 //! suitable size. It logs through `tracing`, reads no files except for certificates and logins, and
 //! reports each record that it could not deliver.
 

@@ -1,8 +1,9 @@
 //! The replicas on this node: it opens, appends to, flushes, compacts, moves and deletes them as the
 //! metadata say, and holds the requests that wait for their records.
 //!
-//! No lock is held over an `.await`, and work that may wait for the disk runs on the blocking pool. A
-//! partition's lock guards its replica and its log; a future log is locked before it.
+//! A partition's lock guards its replica and its log, and is never held over an `.await`; a future
+//! log is locked before it. Only the two async locks of `tiering` are held during requests to the
+//! bucket. Work that may wait for the disk runs on the blocking pool.
 
 mod cleaner;
 pub mod close;

@@ -1,6 +1,5 @@
 //! Tests of klog alone, with their reasons. They start klog whatever `KLOG_TEST_BROKER` says, so
-//! that none of them passes without testing anything. All other tests also run against Apache
-//! Kafka.
+//! that none of them passes without testing anything.
 
 use std::fmt;
 use std::path::Path;

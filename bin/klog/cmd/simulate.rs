@@ -14,11 +14,12 @@ use crate::logging::{self, LogArgs};
 use crate::output::{LineFormat, LogWriter, Progress, Stdout, count, items};
 use crate::signals::interruptible;
 
-/// Run klog in a simulated cluster with faults, and check its invariants
+/// Simulate faults in klog's log, replicas and quorum; check invariants
 ///
-/// The code of klog runs on simulated disks, with a simulated network and clock, through power
-/// cuts, kills, lost messages and elections. It opens no socket and writes no file. The seed decides
-/// everything that happens, so the same version of klog repeats a run exactly, on any machine.
+/// These parts of klog run with simulated disks, network and clock, through power cuts, kills, lost
+/// messages and elections. Stand-ins replace the broker and the controller around them. A run opens
+/// no socket and writes no file. The seed decides everything that happens, so the same version of
+/// klog repeats a run exactly, on any machine.
 #[derive(clap::Args, Debug)]
 #[command(
     after_long_help = "With -v, klog prints the events of each run to stderr, with the simulated time in ms.

@@ -317,7 +317,7 @@ impl TieredReplica {
     fn publish(&self, manifest: Arc<Manifest>) -> Arc<Manifest> {
         let mut log = self.partition.log();
         let mut known = self.tier.manifest.lock();
-        // The epochs of a copy say nothing: of an unknown fork, or of a single node.
+        // Ignore the manifest's epoch if it is from an unknown fork, or if this node runs alone.
         let forked_ms = log.config().tiering.forked_ms;
         let epoch = |it: &Manifest| {
             (it.forked_ms <= forked_ms && !self.tiering.is_alone).then_some(it.leader_epoch)
