@@ -285,6 +285,17 @@ fn index_lists_every_page() {
 }
 
 #[test]
+fn manual_has_at_most_36000_words() {
+    let generated = ["apis.md", "configuration.md"];
+    let mut paths = files_in("docs");
+    paths.retain(|path| path.extension().is_some_and(|it| it == "md"));
+    paths.retain(|path| !generated.iter().any(|name| path.ends_with(name)));
+    let texts = paths.iter().map(|path| fs::read_to_string(path).expect("a page"));
+    let words: usize = texts.map(|text| text.split_whitespace().count()).sum();
+    assert!(words <= 36_000, "the manual has {words} words; move corner cases to errors or --help");
+}
+
+#[test]
 fn faults_in_a_page_are_found() {
     let page = |text: &str| Page::parse("docs/example.md", text);
     for fence in ["", "bash", "console", "sh needs:luck", "sh tested-by:no_such_test"] {
