@@ -211,10 +211,10 @@ fn read_page(path: &Path) -> Page {
     Page::parse(&name.to_string_lossy(), &text)
 }
 
-/// The pages for users. `internals.md` is for people who change klog.
+/// The pages for users.
 fn manual() -> Vec<Page> {
     let mut paths = files_in("docs");
-    paths.retain(|it| it.extension().is_some_and(|it| it == "md") && !it.ends_with("internals.md"));
+    paths.retain(|it| it.extension().is_some_and(|it| it == "md"));
     paths.extend(["README.md", "CHANGELOG.md"].map(|name| checkout::root().join(name)));
     paths.iter().map(|path| read_page(path)).collect()
 }
@@ -282,6 +282,17 @@ fn index_lists_every_page() {
             assert!(index.contains(&format!("]({file})")), "docs/README.md lacks {file}");
         }
     }
+}
+
+#[test]
+fn manual_has_at_most_36000_words() {
+    let generated = ["apis.md", "configuration.md"];
+    let mut paths = files_in("docs");
+    paths.retain(|path| path.extension().is_some_and(|it| it == "md"));
+    paths.retain(|path| !generated.iter().any(|name| path.ends_with(name)));
+    let texts = paths.iter().map(|path| fs::read_to_string(path).expect("a page"));
+    let words: usize = texts.map(|text| text.split_whitespace().count()).sum();
+    assert!(words <= 36_000, "the manual has {words} words; move corner cases to errors or --help");
 }
 
 #[test]

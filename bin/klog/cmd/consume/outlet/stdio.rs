@@ -1,10 +1,7 @@
 //! Examines stdout and stderr: a group must not lose records to an output that takes no more.
 
-use std::fs;
 use std::io::{IsTerminal as _, stderr, stdout};
 use std::os::fd::{AsFd as _, BorrowedFd};
-use std::os::unix::fs::MetadataExt as _;
-use std::os::unix::process::parent_id;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{FileType, fstat, fstatvfs};
@@ -30,24 +27,6 @@ pub fn kind() -> Kind {
         _ if stdout().is_terminal() => Kind::Terminal,
         _ => Kind::Other,
     }
-}
-
-/// Whether a process that has started klog holds the reading end of the pipe. A shell does not.
-/// False on a system without /proc.
-pub fn is_read_by_ancestor() -> bool {
-    let Ok(pipe) = fs::read_link("/proc/self/fd/1") else { return false };
-    let parent_of = |process: &u32| {
-        let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-        status.lines().find_map(|line| line.strip_prefix("PPid:")?.trim().parse().ok())
-    };
-    let ancestors = std::iter::successors(Some(parent_id()), parent_of);
-    let mut files = ancestors.flat_map(|it| fs::read_dir(format!("/proc/{it}/fd"))).flatten();
-    files.any(|file| {
-        let Ok(file) = file else { return false };
-        // The link has the permissions with which the file is open.
-        let is_readable = || file.metadata().is_ok_and(|link| link.mode() & 0o400 != 0);
-        fs::read_link(file.path()).is_ok_and(|target| target == pipe) && is_readable()
-    })
 }
 
 /// Whether the reader of the pipe has taken all that was written.

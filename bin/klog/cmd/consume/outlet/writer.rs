@@ -9,6 +9,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use klog_os::platform::is_stdout_read_by_ancestor;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 
@@ -170,7 +171,7 @@ impl Writer {
     }
 
     fn on_no_first_read(&mut self) {
-        if self.proof == Proof::ReadUnlessAwaited && stdio::is_read_by_ancestor() {
+        if self.proof == Proof::ReadUnlessAwaited && is_stdout_read_by_ancestor() {
             tracing::warn!("stdout is not being read; consuming records once they are in the pipe");
             self.proof = Proof::Written;
         } else {
