@@ -7,6 +7,7 @@
 
 mod admin_args;
 mod bucket;
+mod byte_formats;
 mod cli;
 mod client_args;
 mod cluster;

@@ -1,14 +1,12 @@
-//! Parses a record from one line of JSON, in the shape that `consume --format json` prints.
+//! Parses a record from one line of JSON, as `consume --format json` or `kcat -J` prints it.
 
 use std::borrow::Cow;
-use std::fmt;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use bytestring::ByteString;
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{Deserialize, Deserializer, Error as _, IgnoredAny, MapAccess, Visitor};
+
+use super::ByteFormat;
+use super::json_members::{Member, checked_object, explain_json_error, items, json_text, members};
 
 /// The fields of one line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,8 +18,12 @@ pub struct JsonRecord {
     pub key: Option<Bytes>,
     /// `None` for null.
     pub value: Option<Bytes>,
+    /// For the key and the value: whether the line has named its format, as with `key_base64`.
+    pub has_format: [bool; 2],
     /// In order; a name may occur more than once.
     pub headers: Vec<(ByteString, Option<Bytes>)>,
+    /// The first field that is no part of a record.
+    pub ignored: Option<String>,
 }
 
 /// The timestamp field.
@@ -40,238 +42,220 @@ pub enum Timestamp {
 /// # Errors
 /// A message for the author of the line.
 pub fn parse_json(line: &Bytes) -> Result<JsonRecord, String> {
-    // serde would also read the fields of a struct from an array.
-    match line.trim_ascii_start().first() {
-        Some(b'{' | 0) | None => {}
-        Some(b'[') => {
-            return Err(
-                "it is a JSON array, not a JSON object; `jq -c '.[]'` writes one record per line"
-                    .to_owned(),
-            );
+    let text = match checked_object(line) {
+        Ok(text) => text,
+        Err(why) => return parse_binary_kcat(line).ok_or(why),
+    };
+    let members = members(text).map_err(|error| explain_json_error(line, &error))?;
+    Fields::of(&members)?.record(line)
+}
+
+/// kcat copies binary data into its strings, and escapes only ASCII. Read as Latin-1, such a line
+/// is valid JSON with one character for each byte.
+fn parse_binary_kcat(line: &[u8]) -> Option<JsonRecord> {
+    let text = Bytes::from(String::from_iter(line.iter().copied().map(char::from)));
+    let members = members(str::from_utf8(&text).ok()?).ok()?;
+    let has = |name: &str| members.iter().any(|(it, _)| it == name);
+    if !has("payload") || !has("offset") {
+        return None;
+    }
+    let narrow = |bytes: &mut Bytes| {
+        let chars = str::from_utf8(bytes).ok()?.chars();
+        *bytes = chars.map(|it| u8::try_from(it).ok()).collect::<Option<Vec<u8>>>()?.into();
+        Some(())
+    };
+    let mut record = Fields::of(&members).ok()?.record(&text).ok()?;
+    for bytes in record.key.iter_mut().chain(&mut record.value) {
+        narrow(bytes)?;
+    }
+    for (name, value) in &mut record.headers {
+        let mut bytes = name.as_bytes().clone();
+        narrow(&mut bytes)?;
+        *name = ByteString::try_from(bytes).ok()?;
+        value.as_mut().map_or(Some(()), narrow)?;
+    }
+    Some(record)
+}
+
+/// The JSON of the fields of a record or a header.
+#[derive(Default)]
+struct Fields<'a> {
+    partition: Option<&'a str>,
+    timestamp: Option<&'a str>,
+    key: Side<'a>,
+    value: Side<'a>,
+    headers: Option<&'a str>,
+    is_kcat: bool,
+    unknown: Option<&'a str>,
+}
+
+/// The fields for a key or a value.
+#[derive(Default)]
+struct Side<'a> {
+    plain: Option<&'a str>,
+    base64: Option<&'a str>,
+    format: Option<&'a str>,
+}
+
+impl<'a> Fields<'a> {
+    fn of(members: &'a [Member<'_>]) -> Result<Fields<'a>, String> {
+        let has = |name: &str| members.iter().any(|(it, _)| it == name);
+        let is_kcat = has("payload") && !has("value") && !has("value_base64");
+        let mut fields = Fields { is_kcat, ..Fields::default() };
+        for (name, json) in members {
+            let field = match &**name {
+                "partition" => &mut fields.partition,
+                "timestamp" => &mut fields.timestamp,
+                "ts" if is_kcat => &mut fields.timestamp,
+                "key" => &mut fields.key.plain,
+                "key_base64" => &mut fields.key.base64,
+                "key_format" => &mut fields.key.format,
+                "value" => &mut fields.value.plain,
+                "payload" if is_kcat => &mut fields.value.plain,
+                "value_base64" => &mut fields.value.base64,
+                "value_format" => &mut fields.value.format,
+                "headers" => &mut fields.headers,
+                // The place where the record was read.
+                "topic" | "offset" | "timestamp_type" | "file" | "position" | "tstype"
+                | "broker" => continue,
+                other => {
+                    fields.unknown.get_or_insert(other);
+                    continue;
+                }
+            };
+            if field.replace(json).is_some() {
+                return Err(format!("`{name}` occurs twice"));
+            }
         }
-        Some(_) => return Err("it is not a JSON object: {\"value\":\"…\"}".to_owned()),
-    }
-    let parsed: Line<'_> = serde_json::from_slice(line).map_err(|error| {
-        why_decoded(line).map_or_else(|| explain_json_error(line, &error), str::to_owned)
-    })?;
-    if parsed.decoded.or(parsed.key_schema).or(parsed.value_schema).is_some() {
-        return Err(why_decoded(line).unwrap_or(DECODED).to_owned());
-    }
-    if parsed.control.is_some() {
-        return Err("it is a control record; only brokers write those".to_owned());
-    }
-    let value = one_of(line, "value", parsed.value, parsed.value_base64)?
-        .ok_or("`value` is missing (null makes a tombstone)")?;
-    let key = one_of(line, "key", parsed.key, parsed.key_base64)?.flatten();
-    let headers = match parsed.headers {
-        None | Some(None) => Vec::new(),
-        Some(Some(headers)) => {
-            headers.into_iter().map(|h| header(line, h)).collect::<Result<_, String>>()?
+        if let Some(why) = fields.unknown.and_then(|_| refusal(members, is_kcat)) {
+            return Err(why.to_owned());
         }
-    };
-    let partition = match parsed.partition.flatten() {
-        Some(number) if number < 0 => return Err(format!("partition {number} does not exist")),
-        partition => partition,
-    };
-    let timestamp = match parsed.timestamp {
-        None => Timestamp::Now,
-        Some(None) => Timestamp::Absent,
-        Some(Some(at)) => Timestamp::At(at),
-    };
-    Ok(JsonRecord { partition, timestamp, key, value, headers })
-}
-
-const DECODED: &str = "its key and value were decoded by `klog dump-segment`; add --raw there to get the original bytes";
-
-/// Why a line whose key or value was decoded cannot be written as it is.
-fn why_decoded(line: &Bytes) -> Option<&'static str> {
-    #[derive(serde::Deserialize)]
-    struct Marked {
-        decoded: Option<IgnoredAny>,
-        key_schema: Option<IgnoredAny>,
-        value_schema: Option<IgnoredAny>,
+        Ok(fields)
     }
-    let marked: Marked = serde_json::from_slice(line).ok()?;
-    let value = marked.value_schema.map(|_| "its value was decoded with a schema; add --schema");
-    let key = marked.key_schema.map(|_| "its key was decoded with a schema; add --key-schema");
-    marked.decoded.map(|_| DECODED).or(value).or(key)
-}
 
-fn header(line: &Bytes, Header(header): Header<'_>) -> Result<(ByteString, Option<Bytes>), String> {
-    let key = one_of(line, "key", header.key, header.key_base64)
-        .map_err(|e| format!("in a header: {e}"))?
-        .flatten()
-        .ok_or("a header has no `key`")?;
-    let key = ByteString::try_from(key).map_err(|_| "a header's key is not UTF-8")?;
-    let value = one_of(line, "value", header.value, header.value_base64)
-        .map_err(|e| format!("in header {key:?}: {e}"))?;
-    Ok((key, value.flatten()))
-}
-
-/// Reads a field given as text or as base64: `None` if both are missing, `Some(None)` for null.
-fn one_of(
-    line: &Bytes,
-    name: &str,
-    plain: Option<Option<Text<'_>>>,
-    base64: Option<Option<Text<'_>>>,
-) -> Result<Option<Option<Bytes>>, String> {
-    match (plain, base64) {
-        (Some(_), Some(_)) => Err(format!("`{name}` and `{name}_base64` exclude each other")),
-        (Some(text), None) => Ok(Some(text.map(|t| t.into_bytes(line)))),
-        (None, Some(None)) => Ok(Some(None)),
-        (None, Some(Some(text))) => {
-            let bytes = STANDARD.decode(text.0.as_bytes());
-            bytes
-                .map(|b| Some(Some(b.into())))
-                .map_err(|_| format!("`{name}_base64` is not base64"))
+    fn record(&self, line: &Bytes) -> Result<JsonRecord, String> {
+        let value = self.value.bytes(line, "value")?;
+        let value = value.ok_or("`value` is missing (null makes a tombstone)")?;
+        // Many documents have a field `value` or `payload`, and would lose their other fields.
+        if let Some(name) = self.unknown
+            && (self.is_kcat || self.key.is_embedded() || self.value.is_embedded())
+        {
+            return Err(format!("the field {name:?} is no part of a record, and would be lost"));
         }
-        (None, None) => Ok(None),
-    }
-}
-
-/// The known fields; serde ignores others. The outer `Option` is `None` for a missing field, the
-/// inner one for null.
-#[derive(serde::Deserialize)]
-struct Line<'a> {
-    #[serde(default, deserialize_with = "present")]
-    partition: Option<Option<i32>>,
-    #[serde(default, deserialize_with = "present")]
-    timestamp: Option<Option<i64>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    key: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    key_base64: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    value: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    value_base64: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    headers: Option<Option<Vec<Header<'a>>>>,
-    control: Option<IgnoredAny>,
-    decoded: Option<IgnoredAny>,
-    key_schema: Option<IgnoredAny>,
-    value_schema: Option<IgnoredAny>,
-}
-
-/// A header, which must be an object: serde would also read the fields from an array.
-struct Header<'a>(HeaderFields<'a>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Header<'a> {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Header<'a>, D::Error> {
-        from.deserialize_any(HeaderVisitor)
-    }
-}
-
-struct HeaderVisitor;
-
-impl<'de> Visitor<'de> for HeaderVisitor {
-    type Value = Header<'de>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(r#"a header like {"key":"name","value":"text"}"#)
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
-        HeaderFields::deserialize(MapAccessDeserializer::new(map)).map(Header)
-    }
-}
-
-#[derive(serde::Deserialize)]
-struct HeaderFields<'a> {
-    #[serde(borrow, default, deserialize_with = "present")]
-    key: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    key_base64: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    value: Option<Option<Text<'a>>>,
-    #[serde(borrow, default, deserialize_with = "present")]
-    value_base64: Option<Option<Text<'a>>>,
-}
-
-fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    from: D,
-) -> Result<Option<Option<T>>, D::Error> {
-    Option::<T>::deserialize(from).map(Some)
-}
-
-/// A string. Borrows from the line unless it has escapes.
-struct Text<'a>(Cow<'a, str>);
-
-impl Text<'_> {
-    fn into_bytes(self, line: &Bytes) -> Bytes {
-        match self.0 {
-            Cow::Borrowed(text) => line.slice_ref(text.as_bytes()),
-            Cow::Owned(text) => Bytes::from(text),
+        let partition = match self.partition {
+            None | Some("null") => None,
+            Some(json) => Some(json.parse().map_err(|_| "`partition` is not a whole number")?),
+        };
+        if let Some(number @ ..0) = partition {
+            return Err(format!("partition {number} does not exist"));
         }
+        let timestamp = match self.timestamp {
+            None => Timestamp::Now,
+            Some("null") => Timestamp::Absent,
+            Some(json) => Timestamp::At(
+                json.parse().map_err(|_| "the timestamp is not a whole number of milliseconds")?,
+            ),
+        };
+        Ok(JsonRecord {
+            partition,
+            timestamp,
+            key: self.key.bytes(line, "key")?.flatten(),
+            value,
+            has_format: [self.key.has_format(), self.value.has_format()],
+            headers: self.headers.map_or(Ok(Vec::new()), |json| headers(line, json))?,
+            ignored: self.unknown.map(str::to_owned),
+        })
     }
 }
 
-impl<'de: 'a, 'a> Deserialize<'de> for Text<'a> {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Text<'a>, D::Error> {
-        from.deserialize_any(TextVisitor).map(Text)
+/// Why a line lacks the bytes of its record.
+fn refusal(members: &[Member<'_>], is_kcat: bool) -> Option<&'static str> {
+    let has = |name: &str| members.iter().any(|(it, json)| it == name && *json != "null");
+    let of_kcat = ["key_schema_id", "value_schema_id", "key_error", "payload_error"];
+    if has("control") {
+        Some("it is a control record; only brokers write those")
+    } else if has("decoded") {
+        Some(
+            "its key and value were decoded; `klog dump-segment --raw`, or `klog consume` without --decode, prints the original bytes",
+        )
+    } else if has("value_schema") {
+        Some("its value was decoded with a schema; add --schema")
+    } else if has("key_schema") {
+        Some("its key was decoded with a schema; add --key-schema")
+    } else if is_kcat && of_kcat.into_iter().any(has) {
+        Some("kcat has decoded it; without -s, kcat prints the original bytes")
+    } else {
+        None
     }
 }
 
-struct TextVisitor;
-
-impl<'de> Visitor<'de> for TextVisitor {
-    type Value = Cow<'de, str>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a string or null")
+impl Side<'_> {
+    fn has_format(&self) -> bool {
+        self.base64.is_some() || self.format.is_some()
     }
 
-    fn visit_borrowed_str<E: serde::de::Error>(self, text: &'de str) -> Result<Self::Value, E> {
-        Ok(Cow::Borrowed(text))
+    /// Whether the side is JSON other than a string or null.
+    fn is_embedded(&self) -> bool {
+        self.plain.is_some_and(|json| !json.starts_with(['"', 'n']))
     }
 
-    fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Self::Value, E> {
-        Ok(Cow::Owned(text.to_owned()))
-    }
-
-    fn visit_map<A: serde::de::MapAccess<'de>>(self, _: A) -> Result<Self::Value, A::Error> {
-        Err(A::Error::custom("found an object where a string belongs; quote JSON that is a value"))
+    /// `None` if the side is missing, `Some(None)` for null.
+    fn bytes(&self, line: &Bytes, name: &str) -> Result<Option<Option<Bytes>>, String> {
+        let (json, format) = match (self.plain, self.base64, self.format) {
+            (None, None, _) => return Ok(None),
+            (Some(_), Some(_), _) => {
+                return Err(format!("`{name}` and `{name}_base64` exclude each other"));
+            }
+            (Some(json), None, None) => return text(line, json).map(Some),
+            (None, Some(json), _) => (json, ByteFormat::Base64),
+            (Some(json), None, Some(format)) => {
+                let format = ByteFormat::named(format.trim_matches('"'));
+                (json, format.ok_or_else(|| format!("`{name}_format` names no format of klog"))?)
+            }
+        };
+        let bytes = json_text(json)?.map(|text| format.parse(text.as_bytes()).map(Bytes::from));
+        let bytes = bytes.transpose();
+        bytes.map(Some).map_err(|why| format!("the {name} is not {}: {why}", format.name()))
     }
 }
 
-/// Explains why a line is not valid JSON. Common causes are another encoding and a word processor.
-pub fn explain_json_error(line: &[u8], error: &serde_json::Error) -> String {
-    if line.contains(&0) {
-        return "it has NUL bytes: UTF-16 without a byte-order mark? Save the input as UTF-8"
-            .to_owned();
-    }
-    let Ok(text) = std::str::from_utf8(line) else {
-        return "it is not UTF-8: save the input as UTF-8".to_owned();
-    };
-    if error.is_eof() {
-        return "the JSON does not end on this line; `jq -c .` writes each object on one line"
-            .to_owned();
-    }
-    if error.is_syntax() && has_curly_quote_at(text, error.column()) {
-        return format!(
-            "it has typographic quotes (column {}): JSON takes \" only",
-            error.column()
-        );
-    }
-    without_line(error)
+fn text(line: &Bytes, json: &str) -> Result<Option<Bytes>, String> {
+    Ok(json_text(json)?.map(|text| match text {
+        Cow::Borrowed(text) => line.slice_ref(text.as_bytes()),
+        Cow::Owned(text) => Bytes::from(text),
+    }))
 }
 
-/// Whether the parser stopped at a typographic quote. The column counts bytes.
-fn has_curly_quote_at(text: &str, column: usize) -> bool {
-    let is_curly = |(at, c): (usize, char)| {
-        matches!(c, '\u{201c}' | '\u{201d}' | '\u{201e}' | '\u{2018}' | '\u{2019}')
-            && at.abs_diff(column) <= 3
-    };
-    text.char_indices().any(is_curly)
-}
+const HEADER_SHAPES: &str =
+    r#"`headers` is none of [{"key":"name","value":"text"}], {"name":"text"} and ["name","text"]"#;
 
-/// serde's message, without the line number, which is always 1.
-fn without_line(error: &serde_json::Error) -> String {
-    let text = error.to_string();
-    let at = format!(" at line {} column {}", error.line(), error.column());
-    let column = error.column();
-    match text.strip_suffix(&at) {
-        Some(what) => format!("{what} (column {column})"),
-        None => text,
+fn headers(line: &Bytes, json: &str) -> Result<Vec<(ByteString, Option<Bytes>)>, String> {
+    let mut headers = Vec::new();
+    if matches!(json, "null" | "[]") {
+        return Ok(headers);
     }
+    if json.starts_with('{') {
+        for (name, json) in members(json).map_err(|_| HEADER_SHAPES)? {
+            // In kcat's map, each name has a list of its values.
+            for value in items(json).unwrap_or_else(|| vec![json]) {
+                headers.push((ByteString::from(&*name), text(line, value)?));
+            }
+        }
+        return Ok(headers);
+    }
+    let mut items = items(json).ok_or(HEADER_SHAPES)?.into_iter();
+    while let Some(item) = items.next() {
+        let (name, value) = if item.starts_with('"') {
+            (text(line, item)?, text(line, items.next().ok_or(HEADER_SHAPES)?)?)
+        } else {
+            let members = members(item).map_err(|_| HEADER_SHAPES)?;
+            let in_header = |why| format!("in a header: {why}");
+            let Fields { key, value, .. } = Fields::of(&members).map_err(in_header)?;
+            let name = key.bytes(line, "key").map_err(in_header)?.flatten();
+            (name, value.bytes(line, "value").map_err(in_header)?.flatten())
+        };
+        let name = ByteString::try_from(name.ok_or("a header has no `key`")?);
+        headers.push((name.map_err(|_| "a header's key is not UTF-8")?, value));
+    }
+    Ok(headers)
 }

@@ -1,9 +1,7 @@
-//! Separate from `json_in.rs` because the fuzzing targets compile that file alone.
-
 use bytes::Bytes;
 
-use super::json_in::{JsonRecord, Timestamp, explain_json_error, parse_json};
-use super::{RecordView, write_json};
+use super::json_in::{JsonRecord, Timestamp, parse_json};
+use super::{RecordView, explain_json_error, json_field, write_json};
 
 fn parse(line: &str) -> Result<JsonRecord, String> {
     parse_json(&Bytes::copy_from_slice(line.as_bytes()))
@@ -58,8 +56,8 @@ fn invalid_line_is_refused_with_its_cause() {
         refusal(r#"{"value":"a","value_base64":"YQ=="}"#),
         "`value` and `value_base64` exclude each other"
     );
-    assert!(refusal(r#"{"value":5}"#).contains("expected a string or null"));
-    assert!(refusal(r#"{"value":{"a":1}}"#).contains("quote JSON that is a value"));
+    assert!(refusal(r#"{"value":"a","value":"b"}"#).contains("twice"));
+    assert!(refusal(r#"{"payload":{},"value_schema_id":1}"#).contains("kcat has decoded"));
     assert!(refusal(r#"{"value_base64":"?"}"#).contains("not base64"));
     assert!(refusal(r#"{"value":"a","partition":-1}"#).contains("partition -1"));
     assert!(refusal(r#"{"value":"a","control":{"type":"commit"}}"#).contains("control record"));
@@ -97,9 +95,52 @@ fn json_error_names_the_likely_cause() {
 }
 
 #[test]
-fn header_as_array_is_refused_with_the_right_shape() {
-    for headers in [r#"[["h","v"]]"#, r#"["h","v"]"#] {
-        let refusal = parse(&format!(r#"{{"value":"a","headers":{headers}}}"#)).unwrap_err();
-        assert!(refusal.contains(r#"a header like {"key":"name","value":"text"}"#), "{refusal}");
+fn headers_may_be_a_map_or_a_flat_list() {
+    let headers =
+        |json| parse(&format!(r#"{{"value":"a","headers":{json}}}"#)).map(|it| it.headers);
+    let listed = headers(r#"[{"key":"h","value":"1"},{"key":"h","value":null}]"#);
+    assert_eq!(listed.as_ref().map(Vec::len), Ok(2));
+    for json in [r#"["h","1","h",null]"#, r#"{"h":["1",null]}"#, r#"{"h":1,"h":null}"#] {
+        assert_eq!(headers(json), listed, "{json}");
     }
+    for json in [r#"[["h","v"]]"#, r#"["h"]"#, "5"] {
+        assert!(headers(json).is_err_and(|why| why.contains(r#"{"name":"text"}"#)), "{json}");
+    }
+}
+
+#[test]
+fn value_may_be_any_json_and_keeps_its_digits() {
+    for json in [r#"{"a":[1.10]}"#, "[]", "12345678901234567890123", "true"] {
+        let read = parse(&format!(r#"{{"key":7,"value":{json}}}"#)).expect("it is read");
+        assert_eq!(read.key.as_deref(), Some(&b"7"[..]));
+        assert_eq!(read.value.as_deref(), Some(json.as_bytes()));
+    }
+}
+
+#[test]
+fn line_of_kcat_keeps_its_binary_data() {
+    let line = b"{\"topic\":\"t\",\"partition\":1,\"offset\":0,\"tstype\":\"create\",\"ts\":17,\
+        \"broker\":1,\"headers\":[\"\xc3\xa9\",\"\x80\"],\"key\":\"\xc3\xa9\",\"payload\":\"\\u0000\xff\"}";
+    let read = parse_json(&Bytes::from_static(line)).expect("it is read");
+    assert_eq!((read.partition, read.timestamp), (Some(1), Timestamp::At(17)));
+    assert_eq!(read.key.as_deref(), Some("\u{e9}".as_bytes()));
+    assert_eq!(read.value.as_deref(), Some(&b"\0\xff"[..]));
+    assert_eq!(read.headers, [("\u{e9}".into(), Some(Bytes::from_static(b"\x80")))]);
+}
+
+#[test]
+fn document_with_other_fields_does_not_pass_as_a_record() {
+    for document in [r#"{"sensor":"a","value":21.5}"#, r#"{"sensor":{},"payload":"x"}"#] {
+        assert!(parse(document).is_err_and(|why| why.contains("\"sensor\"")), "{document}");
+    }
+    let read = parse(r#"{"sensor":"a","value":"on"}"#).expect("it is read");
+    assert_eq!(read.ignored.as_deref(), Some("sensor"));
+}
+
+#[test]
+fn field_is_found_by_its_name_or_its_path() {
+    let document = br#"{"a.b":1,"a":{"b":2,"c":"x"}}"#;
+    assert_eq!(json_field(document, "a.b"), Ok("1"));
+    assert_eq!(json_field(document, "a.c"), Ok(r#""x""#));
+    assert!(json_field(document, "a.c.d").is_err_and(|why| why.contains("is missing")));
 }

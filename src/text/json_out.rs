@@ -5,16 +5,30 @@ use base64::engine::general_purpose::STANDARD;
 
 use klog_schema::framing::SchemaId;
 
-use super::RecordView;
+use super::{ByteFormat, RecordView};
 
-/// Where the schema of a decoded key or value came from.
+/// The source of the meaning of a decoded key or value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     Registry(SchemaId),
     File,
+    /// Kafka's own schemas, for an internal topic.
+    Internal,
+    /// `--key-format` or `--value-format`.
+    Format(ByteFormat),
 }
 
-/// For the key and the value: `Some` if it has become JSON, with the name of its Protobuf message.
+impl Origin {
+    /// Whether the decoded text is JSON. Other text, such as hex digits, is a string in JSON.
+    pub fn is_json(self, text: &[u8]) -> bool {
+        match self {
+            Origin::Registry(_) | Origin::File | Origin::Internal => true,
+            Origin::Format(format) => format.is_number(text),
+        }
+    }
+}
+
+/// For the key and the value: `Some` if it is decoded, with the name of its Protobuf message.
 pub type Decoded<'a> = [Option<(Origin, Option<&'a str>)>; 2];
 
 /// Appends the record's JSON, without a line end. Bytes that are not UTF-8 go into `…_base64`
@@ -25,8 +39,8 @@ pub fn write_json(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decoded) 
     out.push(b'}');
 }
 
-/// Appends `,"key":…,"value":…,"headers":[…]`. A decoded key or value is JSON, and has the member
-/// `key_schema` or `value_schema`: the id, the GUID, or `"file"`.
+/// Appends `,"key":…,"value":…,"headers":[…]`. A decoded key or value has the members of
+/// [`write_origin`]; a record of an internal topic ends with `"decoded":true`.
 pub fn write_content(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decoded) {
     for (name, bytes, origin) in
         [("key", record.key, decoded[0]), ("value", record.value, decoded[1])]
@@ -36,25 +50,43 @@ pub fn write_content(out: &mut Vec<u8>, record: &RecordView<'_>, decoded: Decode
             field(out, name, bytes);
             continue;
         };
-        embedded(out, name, json);
+        if origin.is_json(json) {
+            embedded(out, name, json);
+        } else {
+            field(out, name, bytes);
+        }
         write_origin(out, name, origin, message);
     }
     out.push(b',');
     write_headers(out, record);
+    if decoded.iter().flatten().any(|(origin, _)| *origin == Origin::Internal) {
+        out.extend_from_slice(br#","decoded":true"#);
+    }
 }
 
-/// Appends `,"value_schema":…`, and for Protobuf `,"value_message":…`; likewise for the key.
+/// Appends `,"value_schema":…` with the id, the GUID or `"file"`, and for Protobuf
+/// `,"value_message":…`; or `,"value_format":…`. Likewise for the key.
 pub fn write_origin(out: &mut Vec<u8>, name: &str, origin: Origin, message: Option<&str>) {
-    out.extend([",\"", name, "_schema\":"].into_iter().flat_map(str::bytes));
     match origin {
-        Origin::Registry(SchemaId::Number(id)) => number(out, id.into()),
-        Origin::Registry(SchemaId::Guid(guid)) => string(out, &guid.to_string()),
-        Origin::File => string(out, "file"),
+        Origin::Registry(SchemaId::Number(id)) => number(member(out, name, "schema"), id.into()),
+        Origin::Registry(SchemaId::Guid(guid)) => {
+            string(member(out, name, "schema"), &guid.to_string());
+        }
+        Origin::File => string(member(out, name, "schema"), "file"),
+        Origin::Format(format) => string(member(out, name, "format"), format.name()),
+        Origin::Internal => {}
     }
     if let Some(message) = message {
-        out.extend([",\"", name, "_message\":"].into_iter().flat_map(str::bytes));
-        string(out, message);
+        string(member(out, name, "message"), message);
     }
+}
+
+/// Appends `,"side_detail":`.
+fn member<'a>(out: &'a mut Vec<u8>, side: &str, detail: &str) -> &'a mut Vec<u8> {
+    for piece in [",\"", side, "_", detail, "\":"] {
+        out.extend_from_slice(piece.as_bytes());
+    }
+    out
 }
 
 /// Appends `"name":JSON`.

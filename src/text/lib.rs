@@ -1,15 +1,20 @@
-//! Records as text, for `produce`, `consume` and `dump-segment`: lossless JSON, templates and plain
-//! lines. Pure: no I/O.
+//! Records as text, for `produce`, `consume` and `dump-segment`: lossless JSON, templates, plain
+//! lines and CSV. Pure: no I/O.
 
+mod byte_format;
+pub mod csv;
 mod json_in;
 #[cfg(test)]
 mod json_in_tests;
+mod json_members;
 pub mod json_out;
 pub mod lines;
 mod plain;
 mod template;
 
-pub use json_in::{Timestamp, explain_json_error, parse_json};
+pub use byte_format::{ByteFormat, Misfit};
+pub use json_in::{Timestamp, parse_json};
+pub use json_members::{explain_json_error, json_field, json_text};
 pub use json_out::{Decoded, Origin, write_json};
 pub use plain::Plain;
 pub use template::{Template, unescape};

@@ -2,6 +2,8 @@
 
 use std::io::Write as _;
 
+use jiff::tz::TimeZone;
+
 use super::RecordView;
 
 /// A parsed template.
@@ -17,6 +19,7 @@ enum Piece {
     Partition,
     Offset,
     Timestamp,
+    Time(TimeZone),
     Key,
     Value,
     Headers,
@@ -25,7 +28,7 @@ enum Piece {
 }
 
 impl Template {
-    /// Parses `%t %p %o %T %k %v %h %K %V %%` and escapes.
+    /// Parses `%t %p %o %T %d %k %v %h %K %V %%` and escapes.
     pub fn parse(text: &str) -> Result<Template, String> {
         let mut pieces = Vec::new();
         let mut parts = text.split('%');
@@ -37,6 +40,7 @@ impl Template {
                 Some('p') => Piece::Partition,
                 Some('o') => Piece::Offset,
                 Some('T') => Piece::Timestamp,
+                Some('d') => Piece::Time(TimeZone::system()),
                 Some('k') => Piece::Key,
                 Some('v') => Piece::Value,
                 Some('h') => Piece::Headers,
@@ -55,19 +59,19 @@ impl Template {
                 }
                 Some('s') => {
                     return Err(
-                        "klog writes %v for kcat's %s; the fields are %t %p %o %T %k %v %h %K %V"
+                        "klog writes %v for kcat's %s; the fields are %t %p %o %T %d %k %v %h %K %V"
                             .to_owned(),
                     );
                 }
                 Some('S') => {
                     return Err(
-                        "klog writes %V for kcat's %S; the fields are %t %p %o %T %k %v %h %K %V"
+                        "klog writes %V for kcat's %S; the fields are %t %p %o %T %d %k %v %h %K %V"
                             .to_owned(),
                     );
                 }
                 Some(other) => {
                     return Err(format!(
-                        "%{other} is not a field; the fields are %t %p %o %T %k %v %h %K %V, and %% prints a percent sign"
+                        "%{other} is not a field; the fields are %t %p %o %T %d %k %v %h %K %V, and %% prints a percent sign"
                     ));
                 }
             };
@@ -87,6 +91,7 @@ impl Template {
                 Piece::Partition => number(out, record.partition.into()),
                 Piece::Offset => number(out, record.offset),
                 Piece::Timestamp => number(out, record.timestamp.unwrap_or(-1)),
+                Piece::Time(zone) => time(out, record.timestamp, zone),
                 Piece::Key => out.extend_from_slice(record.key.unwrap_or(null_marker)),
                 Piece::Value => out.extend_from_slice(record.value.unwrap_or(null_marker)),
                 Piece::Headers => headers(out, record, null_marker),
@@ -107,6 +112,17 @@ fn push_text(pieces: &mut Vec<Piece>, text: &str) -> Result<(), String> {
 fn number(out: &mut Vec<u8>, number: i64) {
     // Writing to memory cannot fail.
     let _ = write!(out, "{number}");
+}
+
+/// Appends RFC 3339 with milliseconds, which the options for times accept; `-` for no timestamp.
+fn time(out: &mut Vec<u8>, timestamp: Option<i64>, zone: &TimeZone) {
+    let Some(ms) = timestamp else { return out.push(b'-') };
+    // Writing to memory cannot fail.
+    let _ = match jiff::Timestamp::from_millisecond(ms) {
+        Ok(time) => write!(out, "{:.3}", time.display_with_offset(zone.to_offset(time))),
+        // After the year 9999.
+        Err(_) => write!(out, "@{ms}"),
+    };
 }
 
 /// Appends `name=value,name=value`.

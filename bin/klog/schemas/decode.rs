@@ -1,18 +1,22 @@
-//! Decodes the keys and values of records to JSON, by the ids in them or with given schemas.
+//! Decodes the keys and values of records to JSON, by the ids in them, with given schemas or as
+//! those of an internal topic; or writes them in the format that an option names.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
+use bytes::Bytes;
+use klog_forensics::decode::{InternalTopic, Secrets};
 use klog_registry::client::RegistryClient;
 use klog_schema::framing::{self, KEY_HEADER, NUMERIC_KEY_BYTES, SchemaId, VALUE_HEADER};
 use klog_schema::{Format, Mismatch, Schema};
 
 use super::{FileOrSubject, NamedSource, SchemaFile, no_registry};
+use crate::byte_formats::ByteFormatArgs;
 use crate::exit::{advise, usage};
 use crate::output::{count, message};
 use klog_base::printable_message;
-use klog_text::{Decoded, Origin, RecordView};
+use klog_text::{ByteFormat, Decoded, Origin, RecordView};
 
 /// A schema that could not be fetched is asked for again after this time.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -23,15 +27,17 @@ const MAX_FAILURES: usize = 100_000;
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Schemas")]
 pub struct DecodeArgs {
-    /// Print Avro, Protobuf and JSON Schema as JSON, using a registry
+    /// Print Avro, Protobuf, JSON Schema and internal topics as JSON
     ///
     /// klog decodes each key and value that names a schema, in Confluent's framing or in a header.
     /// A record that cannot be decoded is reported and printed as it is; the exit code is then 1.
+    /// __consumer_offsets, __transaction_state and __share_group_state need no registry.
+    /// --key-format text leaves keys alone that only begin like a schema id.
     #[arg(long)]
     pub decode: bool,
 
-    /// Do not decode keys, even if they begin like a schema id
-    #[arg(long, requires = "decode", conflicts_with = "key_schema")]
+    /// The same as --key-format text
+    #[arg(long, hide = true, requires = "decode", conflicts_with_all = ["key_schema", "key_format"])]
     pub raw_keys: bool,
 
     /// Decode values with the schema of a file or a subject
@@ -60,6 +66,13 @@ pub struct DecodeArgs {
     /// follows those that it refers to.
     #[arg(long, value_name = "NAME=SOURCE", value_parser = NamedSource::parse)]
     pub reference: Vec<NamedSource>,
+
+    #[command(flatten)]
+    pub formats: ByteFormatArgs,
+
+    /// Set by [`DecodeArgs::for_topics`].
+    #[arg(skip)]
+    has_only_internal_topics: bool,
 }
 
 impl DecodeArgs {
@@ -68,6 +81,13 @@ impl DecodeArgs {
             || self.schema.is_some()
             || self.key_schema.is_some()
             || !self.reference.is_empty()
+            || self.formats.is_on()
+    }
+
+    /// The options for reading these topics. Kafka's internal topics need no registry.
+    pub fn for_topics<'a>(&self, topics: impl IntoIterator<Item = &'a str>) -> DecodeArgs {
+        let are_internal = topics.into_iter().all(|topic| InternalTopic::of(topic).is_some());
+        DecodeArgs { has_only_internal_topics: are_internal, ..self.clone() }
     }
 }
 
@@ -75,15 +95,53 @@ impl DecodeArgs {
 struct Side {
     name: &'static str,
     header: &'static str,
+    /// From an option. The side has no schema then.
+    format: Option<ByteFormat>,
     /// With the message that an option has chosen.
     given: Option<(Schema, Option<Vec<usize>>)>,
     /// Whether the id in a record selects its schema.
     follows_ids: bool,
     /// The origin of `given`.
     origin: Origin,
+    /// The decoded side of the latest record.
     json: Vec<u8>,
     /// The name of the Protobuf message in `json`.
     message: Option<String>,
+}
+
+impl Side {
+    fn has_no_option(&self) -> bool {
+        self.format.is_none() && self.given.is_none()
+    }
+
+    fn write_as(&mut self, format: ByteFormat, bytes: &[u8]) -> Result<Option<Origin>, String> {
+        if format == ByteFormat::Text {
+            return Ok(None);
+        }
+        self.json.clear();
+        let written = format.write(&mut self.json, bytes).map(|()| Some(Origin::Format(format)));
+        written.map_err(|why| {
+            format!("it does not fit --{}-format {}: {why}", self.name, format.name())
+        })
+    }
+
+    fn decode_internal(
+        &mut self,
+        topic: InternalTopic,
+        record: &RecordView<'_>,
+        bytes: &[u8],
+    ) -> Origin {
+        let key = record.key.map(Bytes::copy_from_slice);
+        self.json.clear();
+        self.message = None;
+        if self.header == KEY_HEADER {
+            topic.write_key(&mut self.json, key.as_ref());
+        } else {
+            let value = Bytes::copy_from_slice(bytes);
+            topic.write_value(&mut self.json, key.as_ref(), Some(&value), Secrets::Hidden);
+        }
+        Origin::Internal
+    }
 }
 
 /// The framing of a key or value.
@@ -94,6 +152,7 @@ struct Frame<'a> {
     is_in_header: bool,
 }
 
+/// Makes the keys and values of records readable.
 pub struct Decoder {
     registry: Option<RegistryClient>,
     /// By topic, because contexts may use the same id for different schemas.
@@ -102,7 +161,7 @@ pub struct Decoder {
     /// While the registry is down, further ids fail without another wait.
     outage: Option<(String, Instant)>,
     sides: [Side; 2],
-    raw_keys: bool,
+    decodes_internal_topics: bool,
     undecoded: u64,
 }
 
@@ -128,7 +187,7 @@ impl Decoder {
         args: &DecodeArgs,
         registry: Option<RegistryClient>,
     ) -> anyhow::Result<Decoder> {
-        if args.decode && registry.is_none() {
+        if args.decode && registry.is_none() && !args.has_only_internal_topics {
             return Err(no_registry("--decode"));
         }
         let is_file = |it: &Option<_>| matches!(it, Some(FileOrSubject::File(_)));
@@ -141,6 +200,7 @@ impl Decoder {
                 let mut side = Side {
                     name,
                     header,
+                    format: None,
                     origin: Origin::File,
                     given: None,
                     follows_ids,
@@ -170,26 +230,30 @@ impl Decoder {
             };
         let key = side("key", KEY_HEADER, &args.key_schema, &args.key_message).await?;
         let value = side("value", VALUE_HEADER, &args.schema, &args.message).await?;
+        let key_format = args.formats.key_format.or(args.raw_keys.then_some(ByteFormat::Text));
         Ok(Decoder {
             registry,
             schemas: BTreeMap::new(),
             failures: HashMap::new(),
             outage: None,
-            sides: [key, value],
-            raw_keys: args.raw_keys,
+            sides: [
+                Side { format: key_format, ..key },
+                Side { format: args.formats.value_format, ..value },
+            ],
+            decodes_internal_topics: args.decode,
             undecoded: 0,
         })
     }
 
-    /// The key and the value, if they are to be decoded.
-    fn parts<'a>(&self, record: &RecordView<'a>) -> [Option<&'a [u8]>; 2] {
-        [record.key.filter(|_| !self.raw_keys), record.value]
+    fn internal_topic(&self, record: &RecordView<'_>) -> Option<InternalTopic> {
+        InternalTopic::of(record.topic).filter(|_| self.decodes_internal_topics)
     }
 
     /// The next schema that [`Self::fetch`] must get before the record is decoded.
     pub fn missing(&self, record: &RecordView<'_>) -> Option<SchemaId> {
-        self.registry.as_ref()?;
-        let sides = self.sides.iter().zip(self.parts(record)).filter(|(it, _)| it.follows_ids);
+        self.registry.as_ref().filter(|_| self.internal_topic(record).is_none())?;
+        let sides = self.sides.iter().zip([record.key, record.value]);
+        let sides = sides.filter(|(it, _)| it.follows_ids && it.format.is_none());
         let mut ids =
             sides.filter_map(|(side, bytes)| Some(frame(record, side.header, bytes?)?.id));
         let has_failed =
@@ -231,14 +295,20 @@ impl Decoder {
         }
     }
 
-    /// The record with JSON for each side that can be decoded. Reports the sides that cannot.
+    /// The record with the text of each side that can be decoded. Reports the sides that cannot,
+    /// and leaves their bytes.
     pub fn decode<'a>(&'a mut self, record: &RecordView<'a>) -> (RecordView<'a>, Decoded<'a>) {
         let (mut decoded, mut has_failed) = ([None; 2], false);
-        for (at, bytes) in self.parts(record).into_iter().enumerate() {
+        let internal = self.internal_topic(record);
+        for (at, bytes) in [record.key, record.value].into_iter().enumerate() {
             let Some(bytes) = bytes else { continue };
+            if let Some(topic) = internal.filter(|_| self.sides[at].has_no_option()) {
+                decoded[at] = Some(self.sides[at].decode_internal(topic, record, bytes));
+                continue;
+            }
             let frame = frame(record, self.sides[at].header, bytes);
             let may_be_plain = at == 0
-                && self.sides[at].given.is_none()
+                && self.sides[at].has_no_option()
                 && self.outage.is_none()
                 && NUMERIC_KEY_BYTES.contains(&bytes.len())
                 && frame.as_ref().is_some_and(|it| !it.is_in_header);
@@ -270,6 +340,9 @@ impl Decoder {
         bytes: &[u8],
         frame: Option<Frame>,
     ) -> Result<Option<Origin>, String> {
+        if let Some(format) = self.sides[at].format {
+            return self.sides[at].write_as(format, bytes);
+        }
         let Side { given, origin, follows_ids, json, header, message: name, .. } =
             &mut self.sides[at];
         let framed = match (frame, &*given) {

@@ -1,11 +1,13 @@
 //! Decodes text input and splits it into records.
 
 mod encoding;
+mod ends;
 
 use bytes::{Buf as _, Bytes};
 use memchr::memmem::Finder;
 
 pub use encoding::{NotText, TextStream};
+pub use ends::LoneCr;
 
 /// Splits text at a delimiter.
 pub struct Lines {
@@ -24,6 +26,11 @@ impl Lines {
     /// data.
     pub fn text() -> Lines {
         Lines { delimiter: Finder::new(b"\n").into_owned(), crlf: None }
+    }
+
+    /// Splits at LF and at CR LF, in any mix.
+    pub fn any_text() -> Lines {
+        Lines { crlf: Some(true), ..Lines::text() }
     }
 
     /// Removes the next record from `rest`, and returns it without its delimiter.

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use harness::server::{Server, fresh};
+use harness::server::{Server, fresh, stderr};
 
 /// Records with everything that a copy could lose.
 const RECORDS: &str = r#"{"partition":0,"timestamp":1,"key":null,"value":"plain","headers":[]}
@@ -65,4 +65,21 @@ fn partition_and_timestamp_can_be_ignored() {
     let line = server.output_of(["consume", "one", "-e", "--format", "json"]);
     assert!(line.contains(r#""partition":0"#), "{line}");
     assert!(!line.contains(r#""timestamp":1,"#), "{line}");
+}
+
+#[test]
+fn copy_into_fewer_partitions_is_refused_with_the_ways_out() {
+    let (server, data) = fresh();
+    server.output_of(["topics", "create", "one", "-p", "1"]);
+    let file = data.path().join("records.json");
+    std::fs::write(&file, RECORDS).expect("the file can be written");
+    for (topic, source) in [("one", file.to_str().expect("a path of letters")), ("new", "-")] {
+        let mut produce = server.klog(["produce", topic, "--input", "json", source]);
+        let said = stderr(&produce.write_stdin(RECORDS).assert().code(1));
+        for part in ["partition 2", "--ignore-partition", "topics clone", "nothing was written"] {
+            assert!(said.contains(part), "{said}");
+        }
+    }
+    assert_eq!(server.output_of(["consume", "one", "-e"]), "");
+    assert!(!server.output_of(["topics", "list"]).contains("new"));
 }

@@ -2,6 +2,7 @@
 
 mod acls;
 mod apply;
+mod byte_formats;
 mod cluster;
 mod consume;
 mod consume_group;
@@ -22,6 +23,8 @@ mod missing_files;
 mod outside_text;
 mod perf_test;
 mod produce;
+mod produce_files;
+mod produce_resume;
 mod produce_stuck;
 mod produce_text;
 mod profile_commands;

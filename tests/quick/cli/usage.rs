@@ -239,7 +239,6 @@ fn syntax_of_other_tools_is_answered_with_hints() {
         ("groups --describe --group billing", "`klog groups describe billing`"),
         ("groups describe --all-groups", "`klog groups list --lag`"),
         ("perf-test produce load", "--topic load"),
-        ("produce events day.txt", "`klog produce events < day.txt`"),
         ("topics alter events -p 3", "--partitions 3"),
         ("-C -t events", "`klog consume events`"),
         ("-b localhost:9092", "`klog topics list`"),

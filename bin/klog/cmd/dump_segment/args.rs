@@ -253,7 +253,7 @@ impl Args {
             return Err(usage("--repair needs --to DIR or --in-place"));
         }
         if self.schemas.is_on() && !self.mode.records {
-            return Err(usage("--decode, --schema and --key-schema need --records"));
+            return Err(usage("--decode, schemas, --key-format and --value-format need --records"));
         }
         if self.follow && self.paths.len() > 1 {
             return Err(usage("--follow accepts only one partition"));

@@ -32,7 +32,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         filter: Filter::new(args),
         printer: RecordPrinter::new(args.record_format(), args.filters.most),
         damage: DamageCount::default(),
-        decoder: args.schemas.is_on().then(|| decoder(args)).transpose()?,
+        decoder: args.schemas.is_on().then(|| decoder(args, &sources)).transpose()?,
     };
     for source in &sources {
         reading.filter.begin();
@@ -47,9 +47,10 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
 }
 
 /// With the runtime for its requests to the registry.
-fn decoder(args: &Args) -> anyhow::Result<(Decoder, Runtime)> {
+fn decoder(args: &Args, sources: &[LogSource]) -> anyhow::Result<(Decoder, Runtime)> {
     let runtime = klog_client::runtime()?;
-    Ok((runtime.block_on(Decoder::new(&args.schemas, args.registry.client()?))?, runtime))
+    let options = args.schemas.for_topics(sources.iter().map(|source| source.topic.as_str()));
+    Ok((runtime.block_on(Decoder::new(&options, args.registry.client()?))?, runtime))
 }
 
 struct RecordDump<'a> {
@@ -79,7 +80,8 @@ impl RecordDump<'_> {
         let passes = 1 + u64::from(outcomes.is_some());
         let total = reader.bytes_within(from, to)? * passes;
         let progress = Progress::between_lines(wants_progress(log) && !self.args.follow, total);
-        let decodes = InternalTopic::of(&source.topic).filter(|_| !self.args.records.raw);
+        let is_raw = self.args.records.raw || self.args.schemas.formats.is_on();
+        let decodes = InternalTopic::of(&source.topic).filter(|_| !is_raw);
         let secrets = if self.args.records.secrets { Secrets::Shown } else { Secrets::Hidden };
         let origin =
             RecordOrigin { topic: &source.topic, partition: source.partition, decodes, secrets };
@@ -218,6 +220,9 @@ impl RecordDump<'_> {
             Err(error) => return Ok(Some(error.to_string())),
         };
         let place = super::record_printer::BatchLocation { file: segment.path, position };
+        // The printer decodes internal topics itself, unless an option names a format.
+        let needs_decoder =
+            InternalTopic::of(origin.topic).is_none() || self.args.schemas.formats.is_on();
         for record in records {
             let record = match record {
                 Ok(record) => record,
@@ -229,7 +234,7 @@ impl RecordDump<'_> {
             }
             match &mut self.decoder {
                 _ if is_control => self.printer.control(&shown, &record, batch, origin, place)?,
-                Some((decoder, runtime)) if origin.decodes.is_none() => {
+                Some((decoder, runtime)) if needs_decoder => {
                     if decoder.missing(&shown).is_some() {
                         runtime.block_on(decoder.fetch(&shown));
                     }

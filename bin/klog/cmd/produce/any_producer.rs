@@ -64,6 +64,13 @@ impl AnyProducer {
         }
     }
 
+    /// Waits for all deliveries of a plain producer. A transaction waits only at its end.
+    pub async fn flush(&self) {
+        if let AnyProducer::Plain(producer) = self {
+            producer.flush().await;
+        }
+    }
+
     /// Waits for all deliveries, and commits the transaction.
     ///
     /// # Errors

@@ -1,56 +1,65 @@
 //! Sends records, counts deliveries, and prints offsets.
 
-use std::collections::VecDeque;
+use std::future::poll_fn;
 use std::io::{Read, Seek, Write};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::Poll;
 
 use anyhow::Context as _;
-use klog_client::{Delivery, ProduceError, ProducerRecord, RecordMetadata, Totals};
+use klog_client::{ProducerRecord, RecordMetadata};
+use parking_lot::Mutex;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
 use super::any_producer::AnyProducer;
+use super::ledger::{Ledger, Tally};
 use crate::output::{LineFormat, Stdout, count};
+
+/// The ledger holds about so many records at most, however small they are.
+const MAX_BACKLOG: usize = 500_000;
 
 /// The records that were read from the input.
 pub struct Deliveries {
-    producer: Arc<AnyProducer>,
-    /// Records passed to the producer, without the refused ones.
-    accepted: Arc<AtomicU64>,
-    /// Records that the producer refused.
-    refused: u64,
-    first_refusal: Option<ProduceError>,
+    tracker: Tracker,
+    has_refusal: bool,
+    is_aborted: bool,
     printing: Option<Printing>,
 }
 
-/// Counts deliveries from another task.
+/// Follows the deliveries from another task.
 #[derive(Clone)]
 pub struct Tracker {
     producer: Arc<AnyProducer>,
+    /// Records passed to the producer, without the refused one.
     accepted: Arc<AtomicU64>,
+    ledger: Arc<Mutex<Ledger>>,
 }
 
 impl Tracker {
     /// Records that were read, and are neither delivered nor failed.
     pub fn undelivered(&self) -> u64 {
-        let totals = self.producer.totals();
-        self.accepted.load(Ordering::Relaxed).saturating_sub(totals.delivered + totals.failed)
+        self.accepted.load(Ordering::Relaxed).saturating_sub(self.settled())
     }
 
-    /// Whether any record was delivered or has failed.
-    pub fn has_outcome(&self) -> bool {
+    /// Records that are delivered or have failed.
+    pub fn settled(&self) -> u64 {
         let totals = self.producer.totals();
-        totals.delivered + totals.failed > 0
+        totals.delivered + totals.failed
     }
 
     /// Describes the work that an abort would lose.
     pub fn describe_unfinished(&self) -> Option<String> {
-        match (self.producer.transactional_id(), self.undelivered()) {
-            (Some(id), _) => Some(format!("transaction {id} not committed")),
-            (None, 0) => None,
-            (None, records) => Some(format!("{} not delivered", count(records, "record"))),
+        if let Some(id) = self.producer.transactional_id() {
+            return Some(format!("transaction {id} not committed"));
         }
+        let tally = self.ledger.lock().tally();
+        let records = Some(self.undelivered().max(tally.undelivered)).filter(|it| *it > 0)?;
+        let resume = tally.gap.filter(|line| *line > 1).map_or(String::new(), |line| {
+            format!(" (--skip {} continues at the first, and may repeat records)", line - 1)
+        });
+        Some(format!("{} not delivered{resume}", count(records, "record")))
     }
 }
 
@@ -58,7 +67,6 @@ impl Tracker {
 struct Printing {
     format: LineFormat,
     out: Stdout,
-    waiting: VecDeque<Delivery>,
     /// Holds the lines of a transaction until its commit; `None` without a transaction.
     uncommitted: Option<SpooledTempFile>,
 }
@@ -71,48 +79,41 @@ impl Deliveries {
     pub fn new(producer: AnyProducer, print: Option<LineFormat>) -> Deliveries {
         let is_transaction = producer.transactional_id().is_some();
         let uncommitted = is_transaction.then(|| SpooledTempFile::new(MEMORY_LIMIT));
-        let printing = print.map(|format| Printing {
-            format,
-            out: Stdout::new(),
-            waiting: VecDeque::new(),
-            uncommitted,
-        });
-        let (producer, accepted) = (Arc::new(producer), Arc::default());
-        Deliveries { producer, accepted, refused: 0, first_refusal: None, printing }
+        let printing = print.map(|format| Printing { format, out: Stdout::new(), uncommitted });
+        let producer = Arc::new(producer);
+        let tracker = Tracker { producer, accepted: Arc::default(), ledger: Arc::default() };
+        Deliveries { tracker, has_refusal: false, is_aborted: false, printing }
     }
 
-    /// Lets another task follow the deliveries.
     pub fn tracker(&self) -> Tracker {
-        Tracker { producer: self.producer.clone(), accepted: self.accepted.clone() }
+        self.tracker.clone()
     }
 
-    /// Sends one record; waits while the producer's buffer is full. Returns false if the producer
-    /// refuses the record, and counts the record as failed.
-    pub async fn send(&mut self, record: ProducerRecord) -> bool {
-        self.accepted.fetch_add(1, Ordering::Relaxed);
-        match self.producer.send(record).await {
-            Ok(delivery) => {
-                // Without printing, the producer's own totals are enough.
-                if let Some(printing) = &mut self.printing {
-                    printing.waiting.push_back(delivery);
-                }
-                true
-            }
-            Err(error) => {
-                self.accepted.fetch_sub(1, Ordering::Relaxed);
-                self.refused += 1;
-                self.first_refusal.get_or_insert(error);
-                false
-            }
+    /// Sends the record of a line; waits while the producer's buffer is full. Returns false if the
+    /// producer refuses the record, and counts the record as failed.
+    pub async fn send(&mut self, line: u64, record: ProducerRecord) -> bool {
+        let Tracker { producer, accepted, ledger } = &self.tracker;
+        accepted.fetch_add(1, Ordering::Relaxed);
+        let sent = producer.send(record).await;
+        if sent.is_err() {
+            accepted.fetch_sub(1, Ordering::Relaxed);
+            self.has_refusal = true;
         }
+        ledger.lock().push(line, sent);
+        !self.has_refusal
     }
 
-    /// How many records were delivered and how many failed so far.
-    pub fn totals(&self) -> Totals {
-        let mut totals = self.producer.totals();
-        totals.failed += self.refused;
-        totals.first_error = totals.first_error.or_else(|| self.first_refusal.clone());
-        totals
+    pub fn delivered(&self) -> u64 {
+        self.tracker.producer.totals().delivered
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.has_refusal || self.tracker.producer.totals().failed > 0
+    }
+
+    /// The outcomes of all records as they stand.
+    pub fn tally(&self) -> Tally {
+        self.tracker.ledger.lock().tally()
     }
 
     /// Waits for the oldest delivery, and prints all that are complete. Never returns if there is
@@ -121,72 +122,89 @@ impl Deliveries {
     /// # Errors
     /// If stdout cannot be written.
     pub async fn print_next(&mut self) -> anyhow::Result<()> {
-        let Some(printing) = &mut self.printing else { return std::future::pending().await };
-        let Some(oldest) = printing.waiting.front_mut() else {
-            return std::future::pending().await;
-        };
-        // `print_done` reads the result again, together with the following ones.
-        let _ = oldest.await;
-        printing.print_done()
+        let is_printing = self.printing.is_some();
+        poll_fn(|context| match self.tracker.ledger.lock().oldest().filter(|_| is_printing) {
+            Some(oldest) => Pin::new(oldest).poll(context).map(drop),
+            None => Poll::Pending,
+        })
+        .await;
+        self.take_settled()
     }
 
-    /// Prints the deliveries that are complete.
+    /// Counts and prints the deliveries that are complete, and bounds the number of the others.
     ///
     /// # Errors
     /// If stdout cannot be written.
-    pub fn print_done(&mut self) -> anyhow::Result<()> {
-        self.printing.as_mut().map_or(Ok(()), Printing::print_done)
+    pub async fn settle(&mut self) -> anyhow::Result<()> {
+        self.take_settled()?;
+        let backlog = self.tracker.ledger.lock().backlog();
+        if backlog > MAX_BACKLOG {
+            self.drain().await?;
+        }
+        Ok(())
+    }
+
+    /// Waits for all deliveries outside of a transaction. Returns whether none has failed.
+    ///
+    /// # Errors
+    /// If stdout cannot be written.
+    pub async fn drain(&mut self) -> anyhow::Result<bool> {
+        self.tracker.producer.flush().await;
+        self.take_settled()?;
+        Ok(!self.has_failed())
+    }
+
+    fn take_settled(&mut self) -> anyhow::Result<()> {
+        let ledger = &self.tracker.ledger;
+        let Some(printing) = &mut self.printing else {
+            let mut ledger = ledger.lock();
+            while ledger.pop_settled().is_some() {}
+            return Ok(());
+        };
+        // A write to stdout may block, so the lock ends before it.
+        let next = || ledger.lock().pop_settled();
+        while let Some(delivery) = next() {
+            if let Some(Ok(at)) = delivery.now() {
+                printing.print(&at)?;
+            }
+        }
+        printing.out.flush()
     }
 
     /// Waits for all deliveries and commits the transaction, if there is one.
     ///
     /// # Errors
     /// If stdout cannot be written, or the transaction is not committed.
-    pub async fn finish(mut self) -> anyhow::Result<Totals> {
-        self.producer.complete().await?;
-        self.print_done()?;
-        if let Some(printing) = &mut self.printing {
-            printing.print_committed()?;
-        }
-        Ok(self.totals())
+    pub async fn finish(&mut self) -> anyhow::Result<()> {
+        self.tracker.producer.complete().await?;
+        self.take_settled()?;
+        self.printing.as_mut().map_or(Ok(()), Printing::print_committed)
     }
 
-    /// Aborts the transaction and prints nothing; without a transaction, waits for all deliveries.
-    /// Returns the totals from before the abort.
-    ///
-    /// # Errors
-    /// If stdout cannot be written.
-    pub async fn abort(mut self) -> anyhow::Result<Totals> {
-        let before = self.totals();
-        self.producer.abort().await;
-        if self.is_transaction() {
-            return Ok(before);
-        }
-        self.print_done()?;
-        Ok(self.totals())
+    /// Aborts the transaction, and prints nothing.
+    pub async fn abort(&mut self) {
+        self.is_aborted = true;
+        self.tracker.producer.abort().await;
+    }
+
+    /// Whether [`Self::abort`] was called.
+    pub fn is_aborted(&self) -> bool {
+        self.is_aborted
     }
 
     /// Whether all records belong to one transaction.
     pub fn is_transaction(&self) -> bool {
-        self.producer.transactional_id().is_some()
+        self.tracker.producer.transactional_id().is_some()
     }
 }
 
 impl Printing {
-    fn print_done(&mut self) -> anyhow::Result<()> {
-        while let Some(outcome) = self.waiting.front().and_then(Delivery::now) {
-            self.waiting.pop_front();
-            let Ok(at) = outcome else { continue };
-            write_line(self.format, self.out.buffer(), &at)?;
-            match &mut self.uncommitted {
-                None => self.out.spill()?,
-                Some(file) => {
-                    file.write_all(self.out.buffer()).context("cannot write a temporary file")?;
-                    self.out.buffer().clear();
-                }
-            }
-        }
-        self.out.flush()
+    fn print(&mut self, at: &RecordMetadata) -> anyhow::Result<()> {
+        write_line(self.format, self.out.buffer(), at)?;
+        let Some(file) = &mut self.uncommitted else { return self.out.spill() };
+        file.write_all(self.out.buffer()).context("cannot write a temporary file")?;
+        self.out.buffer().clear();
+        Ok(())
     }
 
     /// Prints the lines of a transaction after its commit.

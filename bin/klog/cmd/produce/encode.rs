@@ -76,6 +76,11 @@ impl EncodeArgs {
         self.schema.is_some() || self.key_schema.is_some()
     }
 
+    /// Whether values are JSON for a schema.
+    pub fn has_value(&self) -> bool {
+        self.schema.is_some()
+    }
+
     /// # Errors
     /// A usage error for options that concern no file.
     pub fn check(&self) -> anyhow::Result<()> {
@@ -324,18 +329,23 @@ pub struct LineSchema<'a> {
 type Taken<'a> = Option<(&'a str, LineSchema<'a>)>;
 
 /// For `--input json`: takes the JSON of the sides with an encoder out of a line, and leaves null.
-/// A side that is null or in base64 stays; `None` if the line is no object.
+/// A side that is null or names its format stays; `None` if the line is no object.
 pub fn take_json<'a>(line: &'a [u8], encoders: &Encoders) -> Option<(Bytes, [Taken<'a>; 2])> {
     let mut members: BTreeMap<String, &RawValue> = serde_json::from_slice(line).ok()?;
     let taken = encoders.each_ref().map(|encoder| {
         let side = encoder.as_ref()?.side;
+        if members.contains_key(&format!("{side}_format")) {
+            return None;
+        }
         // Only this member tells a null that a schema has encoded from a tombstone.
         let schema = members.remove(&format!("{side}_schema")).map(RawValue::get);
         let id = schema.and_then(|it| {
             let guid = || it.trim_matches('"').parse().ok().map(SchemaId::Guid);
             it.parse().ok().map(SchemaId::Number).or_else(guid)
         });
-        let json = std::mem::replace(members.get_mut(side)?, RawValue::NULL).get();
+        let is_kcat = side == "value" && !members.contains_key(side);
+        let name = if is_kcat { "payload" } else { side };
+        let json = std::mem::replace(members.get_mut(name)?, RawValue::NULL).get();
         let message = members.remove(&format!("{side}_message")).map(RawValue::get);
         let message = message.filter(|it| *it != "null").map(|it| it.trim_matches('"'));
         (schema.is_some() || json != "null").then_some((json, LineSchema { id, message }))
