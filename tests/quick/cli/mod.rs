@@ -3,6 +3,7 @@
 mod acls;
 mod admin_omissions;
 mod apply;
+mod byte_formats;
 mod cluster;
 mod consume;
 mod consume_ends;
@@ -27,6 +28,8 @@ mod near_misses;
 mod outside_text;
 mod perf_test;
 mod produce;
+mod produce_files;
+mod produce_resume;
 mod produce_stuck;
 mod produce_text;
 mod profile_commands;
