@@ -55,6 +55,7 @@ impl QueryInput {
         {
             scratch.push(b',');
             let json = bytes.map(|it| it.strip_prefix(b"\xef\xbb\xbf").unwrap_or(it));
+            let json = json.filter(|json| origin.is_none_or(|(it, _)| it.is_json(json)));
             match json.filter(|json| klog_schema::json::checked(json).is_ok()) {
                 Some(json) => embedded(scratch, name, json),
                 None => field(scratch, name, bytes),

@@ -122,9 +122,9 @@ pub struct Args {
 
     /// Format records with a template
     ///
-    /// %t topic, %p partition, %o offset, %T timestamp in ms, %k key, %v value, %h headers, %K and
-    /// %V sizes of key and value in bytes (-1: null), %% a percent sign. Escapes: \n \t \r \0 \\
-    /// \xHH. klog adds no line end.
+    /// %t topic, %p partition, %o offset, %T timestamp in ms, %d local time, %k key, %v value, %h
+    /// headers, %K and %V sizes of key and value in bytes (-1: null), %% a percent sign. Escapes:
+    /// \n \t \r \0 \\ \xHH. klog adds no line end.
     #[arg(long, value_name = "STR", value_parser = Template::parse, conflicts_with_all = ["key_separator", "delimiter", "format"], allow_hyphen_values = true)]
     pub template: Option<Template>,
 
@@ -212,7 +212,7 @@ pub struct Args {
     /// code rejects it. If the shell cannot run the command, the record stays in the queue. The
     /// command gets KLOG_TOPIC, KLOG_PARTITION, KLOG_OFFSET, KLOG_DELIVERIES, KLOG_KEY and
     /// KLOG_HEADER_<NAME>.
-    #[arg(help_heading = "Groups and queues", long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema"])]
+    #[arg(help_heading = "Groups and queues", long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema", "key_format", "value_format"])]
     pub exec: Option<String>,
 
     /// End a command that runs longer, and release its record

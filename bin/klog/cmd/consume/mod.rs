@@ -207,10 +207,11 @@ async fn printer(
         headers: args.header_regex.clone(),
     };
     let condition = args.condition.as_ref().map(|code| compile("--where", code)).transpose()?;
-    let decoder = match args.schemas.is_on() {
-        true => Some(Decoder::new(&args.schemas, registry).await?),
-        false => None,
-    };
+    let mut decoder = None;
+    if args.schemas.is_on() {
+        let schemas = args.schemas.for_topics(args.topics.iter().map(String::as_str));
+        decoder = Some(Decoder::new(&schemas, registry).await?);
+    }
     let choice = Choice { filter, condition, max_records: args.max_messages };
     Printer::new(style, choice, decoder, proof)
 }
