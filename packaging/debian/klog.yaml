@@ -6,4 +6,4 @@
 
 node.id: 1
 # Only for clients on this machine.
-listeners: PLAINTEXT://127.0.0.1:9092
+listeners: PLAINTEXT://localhost:9092

@@ -33,7 +33,8 @@ impl Sockets {
                 })
                 .collect()
         };
-        let (clients, controllers) = (bind(&config.listeners)?, bind(&config.controller_sockets)?);
+        let clients = bind(&client_addresses(config))?;
+        let controllers = bind(&config.controller_sockets)?;
         let own =
             if config.topology() == Topology::ControllerOnly { &controllers } else { &clients };
         let addresses = own.iter().filter_map(|it| it.first()?.local_addr().ok()).collect();
@@ -41,4 +42,14 @@ impl Sockets {
             [clients, controllers].map(|it| it.into_iter().flatten().map(Arc::new).collect());
         Ok(Sockets { clients, controllers, addresses, secured, limits })
     }
+}
+
+/// The addresses to bind for clients. The default listener advertises 127.0.0.1, but most clients are
+/// given `localhost`, which may resolve to `::1`.
+fn client_addresses(config: &BrokerConfig) -> Vec<Address> {
+    let mut addresses = config.listeners.clone();
+    if config.is_default("listeners") {
+        addresses.iter_mut().for_each(|address| address.host = "localhost".into());
+    }
+    addresses
 }

@@ -59,9 +59,9 @@ impl Broker {
         let (mut config, tasks) = (Arc::new(config), Tasks::default());
         let sockets = Sockets::bind(&config, &os).await?;
         let waiting = Arc::new(Waiting::new());
-        let metrics = Metrics::start(&config, &os, &sockets.secured, &waiting).await?;
+        let metrics = Metrics::start(&config, &os, &sockets.secured, &waiting)?;
         #[cfg(feature = "schemas")]
-        let registry = super::registry::bind(&config).await?;
+        let registry = super::registry::bind(&config)?;
         let mut opened = {
             let (os, sockets, links, waiting) = (&os, &sockets, &links, &*waiting);
             let starting = Starting { config: &config.clone(), os, sockets, links, waiting };

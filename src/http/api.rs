@@ -52,12 +52,12 @@ pub trait Api: Send + Sync + 'static {
 
 impl Server {
     /// Serves an API for ever. Dropping the future closes all connections.
-    pub async fn serve_api(self, api: Arc<impl Api>) {
+    pub async fn serve_api(mut self, api: Arc<impl Api>) {
         let (mut connections, memory) = (JoinSet::new(), Arc::new(Memory::new()));
         loop {
             tokio::select! {
                 Some(_) = connections.join_next() => {}
-                accepted = self.socket.accept() => match accepted {
+                accepted = self.accept() => match accepted {
                     Ok((stream, peer)) => {
                         let Some(permit) = api.admit(peer) else { continue };
                         let time = api.login_time().unwrap_or(IDLE_TIME);

@@ -2,7 +2,7 @@
 //! hostile clients cannot make it use much memory or time. It knows sockets and pages, but not
 //! their content.
 //!
-//! [`Server::bind`] listens, and [`Server::run`] gets pages from a [`PageSource`] until it is
+//! [`Server::new`] takes listening sockets, and [`Server::run`] gets pages from a [`PageSource`] until it is
 //! stopped. A connection carries one request of at most 16 KiB and ends within 10 s. With 16 open
 //! connections, the next one replaces the oldest. Request bodies are never read.
 //!
@@ -14,15 +14,16 @@ mod connection;
 mod request;
 
 use std::collections::VecDeque;
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
 use rustls::ServerConfig;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
@@ -74,30 +75,41 @@ pub type TlsConfigs = Box<dyn Fn() -> Arc<ServerConfig> + Send + Sync>;
 /// A listening HTTP server.
 #[derive(Debug)]
 pub struct Server {
-    socket: TcpListener,
+    sockets: Vec<TcpListener>,
 }
 
 impl Server {
-    /// Listens on `host:port`. An empty host means all addresses, port 0 a free port.
-    ///
-    /// # Errors
-    /// The address is in use, or not one of this machine's.
-    pub async fn bind(host: &str, port: u16) -> io::Result<Server> {
-        let host = if host.is_empty() { "0.0.0.0" } else { host };
-        Ok(Server { socket: TcpListener::bind((host, port)).await? })
+    /// Makes one server of the sockets for all addresses of a host. They share its limits.
+    pub fn new(sockets: Vec<TcpListener>) -> Server {
+        Server { sockets }
     }
 
-    /// The server's address.
+    /// The address of the first socket.
     ///
     /// # Errors
     /// The system's error.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.socket.local_addr()
+        self.sockets.first().ok_or(io::ErrorKind::AddrNotAvailable)?.local_addr()
+    }
+
+    /// Waits for a connection on any socket. The sockets take turns, so that a busy one cannot starve
+    /// another.
+    async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
+        poll_fn(|context| {
+            for _ in 0..self.sockets.len() {
+                self.sockets.rotate_left(1);
+                if let Poll::Ready(accepted) = self.sockets[0].poll_accept(context) {
+                    return Poll::Ready(accepted);
+                }
+            }
+            Poll::Pending
+        })
+        .await
     }
 
     /// Serves pages until stopped. Open connections are then closed at once.
     pub async fn run<S: PageSource>(
-        self,
+        mut self,
         pages: Arc<S>,
         tls: Option<TlsConfigs>,
         stop: CancellationToken,
@@ -107,7 +119,7 @@ impl Server {
         loop {
             let accepted = tokio::select! {
                 () = stop.cancelled() => return,
-                accepted = self.socket.accept() => accepted,
+                accepted = self.accept() => accepted,
             };
             while connections.try_join_next().is_some() {}
             by_age.retain(|connection| !connection.is_finished());

@@ -1,9 +1,14 @@
 //! The default addresses of a node, and the settings of its listeners.
 
+use klog_config::Entry;
+
 use crate::Settings;
 
-const LISTEN: &str = "127.0.0.1:9092";
-const PORT: u16 = 9092;
+/// The address that a node advertises by default.
+pub const HOST: &str = "127.0.0.1";
+/// The host on which such a node listens for clients: 127.0.0.1 and ::1.
+pub const LOOPBACK: &str = "localhost";
+pub const PORT: u16 = 9092;
 /// From the port for clients to the one for controllers.
 const CONTROLLER_PORTS: u16 = 1000;
 
@@ -31,6 +36,13 @@ pub fn listeners(clients: &str, controllers: &str) -> Settings {
     ]
 }
 
+/// Like [`listeners`], for a node whose operator has chosen no host for clients.
+pub fn loopback_listeners(port: u16, controllers: &str) -> Settings {
+    let mut settings = listeners(&format!("{LOOPBACK}:{port}"), controllers);
+    settings.push(("advertised.listeners", format!("PLAINTEXT://{HOST}:{port}")));
+    settings
+}
+
 /// The address for controllers that belongs to one for clients.
 ///
 /// # Errors
@@ -45,25 +57,31 @@ pub fn controller_address(clients: &str) -> Result<String, NoControllerPort> {
 }
 
 /// The listeners of a node that is broker and controller. An address that is `None` gets its
-/// default.
+/// default. `configured` are the operator's own settings.
 ///
 /// # Errors
 /// The default for controllers does not exist.
 pub fn own_listeners(
     clients: Option<&str>,
     controllers: Option<&str>,
+    configured: &[Entry],
 ) -> Result<Settings, NoControllerPort> {
-    let clients = clients.unwrap_or(LISTEN);
-    Ok(match controllers {
-        Some(controllers) => listeners(clients, controllers),
-        None => listeners(clients, &controller_address(clients)?),
+    let controllers = match controllers {
+        Some(controllers) => controllers.to_owned(),
+        None => controller_address(clients.unwrap_or(&with_default_port(HOST)))?,
+    };
+    let is_advertised = configured.iter().any(|entry| entry.key == "advertised.listeners");
+    Ok(match clients {
+        Some(clients) => listeners(clients, &controllers),
+        None if is_advertised => listeners(&with_default_port(LOOPBACK), &controllers),
+        None => loopback_listeners(PORT, &controllers),
     })
 }
 
 /// The listeners of a node that is only a broker.
-pub fn broker_listeners(clients: Option<&str>) -> Settings {
+pub fn broker_listeners(clients: &str) -> Settings {
     vec![
-        ("listeners", format!("PLAINTEXT://{}", clients.unwrap_or(LISTEN))),
+        ("listeners", format!("PLAINTEXT://{clients}")),
         ("controller.listener.names", "CONTROLLER".into()),
     ]
 }

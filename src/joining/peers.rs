@@ -53,7 +53,7 @@ impl PeerList<'_> {
                 Listener::plaintext(&host, listen.unwrap_or(parse(&self.peers[0])?).port)
             }
         };
-        let mut settings = broker_listeners(Some(&self.listen_address(&own).await));
+        let mut settings = broker_listeners(&self.listen_address(&own).await);
         if self.listen != Some(&own.address()) {
             settings.push(("advertised.listeners", format!("PLAINTEXT://{}", own.address())));
         }

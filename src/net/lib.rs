@@ -51,7 +51,7 @@ pub use http_pool::{HttpPool, PoolError};
 pub use kerberos_login::{KerberosExchange, KerberosLogin, KerberosStep};
 pub use klog_dial::{Dialer, TunnelFault};
 pub use link::Link;
-pub use listener::{BindError, Listener, ListenerName};
+pub use listener::{BindError, Listener, ListenerName, bind_host};
 pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use machine::{SUSPECT_AFTER, is_machine_gone};

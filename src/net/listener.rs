@@ -59,12 +59,10 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Listens on all addresses of a host. An empty host, `0.0.0.0` and `::` mean all addresses of
-    /// both families. Port 0 picks a port that is free on all of them. Addresses that this machine
-    /// does not have are skipped and logged.
+    /// Listens on all addresses of a host.
     ///
     /// # Errors
-    /// An address is in use, or the host has no address on this machine.
+    /// As [`bind_host`].
     pub fn bind(
         name: &str,
         host: &str,
@@ -73,16 +71,7 @@ impl Listener {
         backlog: i32,
         limits: &Arc<ConnectionLimits>,
     ) -> Result<Vec<Listener>, BindError> {
-        let failed = |source| BindError { address: klog_base::host_port(host, port), source };
-        let addresses = addresses(host, port).map_err(failed)?;
-        let mut tries = if port == 0 { FREE_PORT_TRIES } else { 1 };
-        let sockets = loop {
-            tries -= 1;
-            match bind_all(&addresses, backlog) {
-                Err(error) if tries > 0 && error.source.kind() == ErrorKind::AddrInUse => {}
-                bound => break bound?,
-            }
-        };
+        let sockets = bind_host(host, port, backlog)?;
         let name = ListenerName::new(name);
         let listener = |socket| Listener {
             name: name.clone(),
@@ -139,6 +128,27 @@ impl Listener {
     }
 }
 
+/// Returns a listening socket for each address of a host, at least one. An empty host, `0.0.0.0` and
+/// `::` mean all addresses of both families, and `localhost` means the loopback addresses of both.
+/// Port 0 picks a port that is free on all of them. Addresses that this machine does not have are
+/// skipped and logged.
+///
+/// # Errors
+/// The host has no address on this machine, or one of its addresses is in use: some clients would
+/// reach another program.
+pub fn bind_host(host: &str, port: u16, backlog: i32) -> Result<Vec<TcpListener>, BindError> {
+    let failed = |source| BindError { address: klog_base::host_port(host, port), source };
+    let addresses = addresses(host, port).map_err(failed)?;
+    let mut tries = if port == 0 { FREE_PORT_TRIES } else { 1 };
+    loop {
+        tries -= 1;
+        match bind_all(&addresses, backlog) {
+            Err(error) if tries > 0 && error.source.kind() == ErrorKind::AddrInUse => {}
+            bound => return bound,
+        }
+    }
+}
+
 /// Resolves a host to its addresses.
 fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     let v4 = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
@@ -146,6 +156,13 @@ fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     match host {
         "" | "0.0.0.0" => Ok(vec![v4, v6]),
         "::" => Ok(vec![v6, v4]),
+        // Some clients resolve this name without the hosts file, which may lack an address.
+        "localhost" => {
+            let loopback = [(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()];
+            let listed = (host, port).to_socket_addrs().into_iter().flatten();
+            let listed = listed.filter(|address| address.ip().is_loopback());
+            Ok(in_order(loopback.into_iter().chain(listed)))
+        }
         host => {
             let found = in_order((host, port).to_socket_addrs()?);
             if found.is_empty() { Err(ErrorKind::AddrNotAvailable.into()) } else { Ok(found) }

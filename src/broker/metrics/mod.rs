@@ -40,7 +40,7 @@ use super::waiting::Waiting;
 use klog_base::TopicName;
 use klog_config::BrokerConfig;
 use klog_http::{Page, PageRequest, PageSource, Server, TlsConfigs};
-use klog_net::BindError;
+use klog_net::{BindError, bind_host};
 use klog_node::Node;
 use klog_os::Os;
 use klog_server::SecuredListener;
@@ -83,7 +83,7 @@ impl Metrics {
     ///
     /// # Errors
     /// `Metrics` or `MetricsToken`.
-    pub async fn start(
+    pub fn start(
         config: &BrokerConfig,
         os: &Os,
         secured: &[SecuredListener],
@@ -96,7 +96,8 @@ impl Metrics {
         let tls = tls.map(|tls| -> TlsConfigs { Box::new(move || tls.config()) });
         let failed =
             |source| StartError::Metrics(BindError { address: listener.address(), source });
-        let server = Server::bind(&listener.host, listener.port).await.map_err(failed)?;
+        let sockets = bind_host(&listener.host, listener.port, config.backlog);
+        let server = Server::new(sockets.map_err(StartError::Metrics)?);
         let address = server.local_addr().map_err(failed)?;
         let pages = Arc::new(Pages {
             node: OnceLock::new(),

@@ -18,7 +18,7 @@ use klog_api::handlers::create_topics::may_create;
 use klog_auth::{CLUSTER_NAME, Operation, Principal, ResourceType};
 use klog_config::{BrokerConfig, Topology};
 use klog_http::{Api, ApiRequest, BodyError, Page, Server};
-use klog_net::{BindError, ConnectionPermit};
+use klog_net::{ConnectionPermit, bind_host};
 use klog_node::{Access, Node, Right};
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
 use klog_registry::{MAX_RECORD_BYTES, Registry};
@@ -26,11 +26,11 @@ use klog_registry::{MAX_RECORD_BYTES, Registry};
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 
 /// Listens, so that a taken port stops the start early. A node without a broker has no registry.
-pub async fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
+pub fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
     let is_broker = config.topology() != Topology::ControllerOnly;
     let Some(at) = config.registry_listener.as_ref().filter(|_| is_broker) else { return Ok(None) };
-    let failed = |source| StartError::Registry(BindError { address: at.address(), source });
-    Server::bind(&at.host, at.port).await.map(Some).map_err(failed)
+    let sockets = bind_host(&at.host, at.port, config.backlog).map_err(StartError::Registry)?;
+    Ok(Some(Server::new(sockets)))
 }
 
 /// The topic that the controller gives more replicas when brokers join.

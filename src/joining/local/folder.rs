@@ -16,14 +16,12 @@ use klog_quorum::{NewNode, format};
 
 use super::error::LayoutError;
 use super::shared::{BROKERS, SharedSettings};
-use crate::addresses::{controller_address, listeners};
+use crate::addresses::{HOST, PORT, controller_address, loopback_listeners};
 
-pub const HOST: &str = "127.0.0.1";
 /// The name of the listener for controllers.
 pub const CONTROLLER: &str = "CONTROLLER";
 /// The client properties of an administrator.
 const ADMIN: &str = "admin.properties";
-const BASE_PORT: u16 = 9092;
 /// More voters only make decisions slower.
 const MAX_VOTERS: u16 = 5;
 /// The nodes of one machine answer soon, and a new cluster should not wait for its first election.
@@ -83,7 +81,7 @@ pub fn prepare(
         return Err(LayoutError::OtherSize { folder: data.to_owned(), nodes: known });
     }
     if known == 0 {
-        let base_port = base_port.unwrap_or(shared.map_or(BASE_PORT, SharedSettings::port));
+        let base_port = base_port.unwrap_or(shared.map_or(PORT, SharedSettings::port));
         return create(data, nodes, base_port, shared).map_err(|error| LayoutError::Create {
             folder: data.to_owned(),
             source: error.into(),
@@ -111,6 +109,11 @@ impl Addresses {
         let controllers = controller_address(&clients)?;
         Ok(Addresses { clients, brokers: controller_address(&controllers)?, controllers })
     }
+}
+
+/// The port of one of the [`Addresses`].
+pub fn port_of(address: &str) -> u16 {
+    Listener::parse(address).map_or(0, |listener| listener.port)
 }
 
 /// The addresses in a node's configuration. One without logins has no listener for brokers yet.
@@ -148,10 +151,7 @@ fn create(
 ) -> Result<Vec<Addresses>, LayoutError> {
     let addresses = addresses(nodes, base_port)?;
     let is_voter = |id: u16| id <= voters(nodes);
-    let listener = |address: &str| {
-        let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-        (CONTROLLER.to_owned(), HOST.to_owned(), port.unwrap_or(0))
-    };
+    let listener = |address: &str| (CONTROLLER.to_owned(), HOST.to_owned(), port_of(address));
     let new = (1..).zip(&addresses).map(|(id, own)| NewNode {
         id: BrokerId::new(i32::from(id)),
         folder: log_dir(data, id),
@@ -181,7 +181,7 @@ fn write(
         settings.extend(shared.into_iter().flat_map(SharedSettings::settings));
         settings.extend(match shared {
             Some(shared) => shared.listeners(own),
-            None => listeners(&own.clients, &own.controllers),
+            None => loopback_listeners(port_of(&own.clients), &own.controllers),
         });
         settings.extend([
             ("process.roles", "broker,controller".into()),

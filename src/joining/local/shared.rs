@@ -6,7 +6,8 @@ use klog_config::{BrokerConfig, Entry, Listener, SecurityProtocol};
 use klog_os::Os;
 
 use super::error::LayoutError;
-use super::folder::{Addresses, CONTROLLER, HOST};
+use super::folder::{Addresses, CONTROLLER, port_of};
+use crate::addresses::{HOST, LOOPBACK};
 
 /// The name of the listener for other brokers.
 pub const BROKERS: &str = "BROKERS";
@@ -80,10 +81,11 @@ impl SharedSettings {
 
     /// The settings that make a node reachable for clients and for the others.
     pub(super) fn listeners(&self, own: &Addresses) -> Vec<(&'static str, String)> {
-        let port = own.clients.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-        let port: u16 = port.unwrap_or(self.clients.port);
+        let port = port_of(&own.clients);
         let between = format!("{BROKERS}://{},{CONTROLLER}://{}", own.brokers, own.controllers);
-        let clients = Listener { port, ..self.clients.clone() };
+        let is_default = self.config.is_default("listeners");
+        let host = if is_default { LOOPBACK } else { &self.clients.host };
+        let clients = Listener { name: self.clients.name.clone(), host: host.into(), port };
         let mut settings = vec![
             ("listeners", format!("{clients},{between}")),
             (
@@ -108,8 +110,9 @@ impl SharedSettings {
             let port = known.port.wrapping_add(port.wrapping_sub(self.clients.port));
             Listener { port, ..known.clone() }
         };
-        let mut advertised = self.config.advertised_listeners.iter();
-        if let Some(known) = advertised.find(|it| it.name == self.clients.name) {
+        let advertised =
+            self.config.advertised_listeners.iter().find(|it| it.name == self.clients.name);
+        if let Some(known) = advertised.or(is_default.then_some(&self.clients)) {
             settings.push(("advertised.listeners", format!("{},{between}", moved(known))));
         }
         if let Some(metrics) = self.config.metrics_listener.as_ref().filter(|it| it.port > 0) {

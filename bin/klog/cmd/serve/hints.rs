@@ -27,6 +27,11 @@ pub fn explain(error: StartError, metadata: &Path, is_supervised: bool) -> anyho
         StartError::Bind(error) if is_taken(error) && is_supervised => {
             Some("stop the program on that port, or use a new --data-dir with --base-port 0".into())
         }
+        StartError::Bind(error) if is_taken(error) && error.address.starts_with("[::1]:") => Some(
+            "clients of localhost would reach the program on that address: stop it, or select another port with \
+             --listen localhost:PORT. --listen 127.0.0.1:PORT listens only on IPv4"
+                .into(),
+        ),
         StartError::Bind(error) if is_taken(error) => {
             Some("--listen 127.0.0.1:0 selects a free port".into())
         }

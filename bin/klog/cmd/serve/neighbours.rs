@@ -123,8 +123,13 @@ fn own_listeners(args: &Args) -> anyhow::Result<Settings> {
                 .hint("with --join and --config, the file has this node's addresses"),
         };
     }
-    klog_joining::own_listeners(args.listen.as_deref(), args.controller_listen.as_deref())
-        .hint(CONTROLLER_PORT)
+    let configured = settings::entries(args)?;
+    klog_joining::own_listeners(
+        args.listen.as_deref(),
+        args.controller_listen.as_deref(),
+        &configured,
+    )
+    .hint(CONTROLLER_PORT)
 }
 
 /// How this node connects to the cluster before it is a part of it.
