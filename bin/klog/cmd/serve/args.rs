@@ -6,18 +6,22 @@ use crate::values;
 
 /// Run a broker
 ///
-/// Without options, klog runs one node on 127.0.0.1:9092 with data in ./klog-data. The command line
-/// overrides the config file; the file overrides the defaults. klog prints `listening on HOST:PORT`
-/// to stdout as soon as it accepts connections, and logs to stderr. SIGTERM, SIGHUP and Ctrl-C stop the
-/// node cleanly; a second signal ends it at once.
+/// Without options, klog runs one node on localhost:9092 (127.0.0.1 and ::1) with data in
+/// ./klog-data. The command line overrides the config file; the file overrides the defaults. klog
+/// prints `listening on HOST:PORT` to stdout as soon as it accepts connections, and logs to stderr.
+/// SIGTERM, SIGHUP and Ctrl-C stop the node cleanly; a second signal ends it at once.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog serve
-  klog serve --config klog.yaml --set log.retention.hours=24 --check
+  klog serve klog.yaml --set log.retention.ms=1d --check
   klog serve --cluster 3
   klog serve --peers node1,node2,node3 --set klog.allow.anonymous.listeners=true
   klog serve --config klog.yaml --join node1:9092 --command-config admin.properties")]
 pub struct Args {
+    /// The same as --config FILE
+    #[arg(value_name = "FILE", conflicts_with_all = ["config", "controller_listen"])]
+    pub file: Option<PathBuf>,
+
     /// Read the configuration from klog.yaml or server.properties
     ///
     /// The keys have Kafka's names: node.id, listeners, log.dirs, num.partitions,
@@ -33,11 +37,13 @@ pub struct Args {
     #[arg(long)]
     pub from_env: bool,
 
-    /// Listen on this address; port 0 selects a free port [default: 127.0.0.1:9092]
+    /// Listen on this address; port 0 selects a free port [default: localhost:9092]
+    ///
+    /// localhost stands for 127.0.0.1 and ::1, and 0.0.0.0 for all addresses of IPv4 and IPv6.
     #[arg(long, value_name = "HOST:PORT", value_parser = values::server)]
     pub listen: Option<String>,
 
-    /// The address that clients connect to [default: the --listen address]
+    /// The address that clients connect to [default: that of --listen, else 127.0.0.1:9092]
     #[arg(long, value_name = "HOST:PORT", value_parser = values::server)]
     pub advertise: Option<String>,
 
@@ -128,6 +134,9 @@ pub struct Args {
     pub supervised: bool,
 
     /// Set a configuration key; may be repeated
+    ///
+    /// A key that ends in .ms also takes a duration such as 7d, and one that ends in .bytes a size
+    /// such as 10MiB. The same holds in the file and in variables.
     #[arg(long, value_name = "KEY=VALUE", value_parser = values::key_value)]
     pub set: Vec<(String, String)>,
 

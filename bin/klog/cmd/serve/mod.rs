@@ -2,6 +2,7 @@
 
 mod args;
 mod cluster;
+mod data_dir;
 mod environment;
 mod hints;
 mod neighbours;
@@ -31,7 +32,8 @@ use crate::signals::Signals;
 
 const UNCLEAN: &str = "the stop was not clean: the next start recovers the logs";
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+pub fn run(mut args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    args.config = args.config.or(args.file.take());
     let loggers = logging::start_broker(log);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     if let Some(nodes) = args.cluster {
@@ -85,6 +87,7 @@ fn run_node(
     }
     neighbours::require_listener(args, &loaded.config)?;
     loaded.config.log_dirs.iter().try_for_each(|dir| cluster::refuse_cluster(dir))?;
+    data_dir::refuse_other_folders(&loaded.config)?;
     runtime.block_on(serve(loaded.config, loggers, args))
 }
 

@@ -16,6 +16,7 @@ use super::args::Args;
 use super::{environment, neighbours};
 use crate::exit::{Hint as _, advise};
 use crate::output::{ListFormat, Row, Rows};
+use crate::values::config_value;
 
 /// The key that `--registry` sets.
 pub const REGISTRY_KEY: &str = "klog.schema.registry.listener";
@@ -37,7 +38,7 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
     let overridden = overridden_directories(args, &entries);
     entries.extend(of_cluster.into_iter().map(|(key, value)| from_command_line(key, value)));
     entries.extend(from_options(args));
-    let checked = BrokerConfig::load(&entries).and_then(|loaded| {
+    let checked = load_with_units(&entries).and_then(|loaded| {
         sasl_listeners(&loaded.config)?;
         Ok(loaded)
     });
@@ -51,6 +52,24 @@ pub fn load(args: &Args, of_cluster: Vec<(&'static str, String)>) -> anyhow::Res
             Err(refuse(args.config.as_deref(), problems))
         }
     }
+}
+
+/// Loads entries whose values may have units, such as `7d`. The configuration judges a value with an
+/// invalid unit, because an unknown key may have any.
+fn load_with_units(entries: &[Entry]) -> Result<Loaded, Vec<ConfigError>> {
+    let plain = |entry: &Entry| {
+        let value = config_value(&entry.key, &entry.value).unwrap_or_else(|_| entry.value.clone());
+        Entry { value, ..entry.clone() }
+    };
+    let explained = |mut problem: ConfigError| {
+        let entry = entries.iter().rfind(|it| it.key == problem.key && it.source == problem.origin);
+        if let Some(Err(units)) = entry.map(|it| config_value(&it.key, &it.value)) {
+            problem.message = format!("{}; {units}", problem.message);
+        }
+        problem
+    };
+    let loaded = BrokerConfig::load(&Vec::from_iter(entries.iter().map(plain)));
+    loaded.map_err(|problems| problems.into_iter().map(explained).collect())
 }
 
 /// A warning if `--data-dir` hides other directories, as the systemd unit does: their records would
@@ -83,7 +102,11 @@ pub fn entries(args: &Args) -> anyhow::Result<Vec<Entry>> {
 
 fn read(path: &Path) -> anyhow::Result<(Vec<Entry>, Vec<ConfigError>)> {
     let cannot_read = || format!("cannot read {}", path.display());
-    let hint = "--config takes a klog.yaml or a server.properties";
+    let hint = if path.is_dir() {
+        "--data-dir DIR selects the directory for the data"
+    } else {
+        "--config takes a klog.yaml or a server.properties"
+    };
     let file = File::open(path).with_context(cannot_read).hint(hint)?;
     let mut bytes = Vec::new();
     file.take(MAX_BYTES + 1).read_to_end(&mut bytes).with_context(cannot_read).hint(hint)?;
