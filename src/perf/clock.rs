@@ -1,6 +1,8 @@
 //! The clock of a run.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+use super::schedule::RunLength;
 
 /// The times of a run.
 #[derive(Clone, Copy, Debug)]
@@ -8,17 +10,20 @@ pub(super) struct Clock {
     pub(super) started: Instant,
     /// The end of the warm-up.
     pub(super) measured_from: Instant,
+    /// The end of a run with a duration.
+    pub(super) until: Option<Instant>,
     /// The start in milliseconds since the Unix epoch.
     started_at: i64,
 }
 
 impl Clock {
-    /// Starts the run now.
-    pub(super) fn start(warm_up: Duration) -> Clock {
-        let started = Instant::now();
-        let started_at =
-            SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_millis() as i64);
-        Clock { started, measured_from: started + warm_up, started_at }
+    /// The times of a run that began at `started`.
+    pub(super) fn new(started: Instant, length: RunLength) -> Clock {
+        let since_epoch = (SystemTime::now() - started.elapsed()).duration_since(UNIX_EPOCH);
+        let started_at = since_epoch.map_or(0, |it| it.as_millis() as i64);
+        let measured_from = started + length.warm_up;
+        let until = length.duration.map(|duration| measured_from + duration);
+        Clock { started, measured_from, until, started_at }
     }
 
     /// Converts an instant to milliseconds since the Unix epoch, without reading the system clock.

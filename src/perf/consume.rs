@@ -21,6 +21,10 @@ use klog_client::{
 
 /// How long a poll waits for records. Each consumer checks after a poll whether it is done.
 const POLL_TIMEOUT: Duration = Duration::from_millis(100);
+/// The pause between two checks for a first assignment.
+const JOIN_CHECK: Duration = Duration::from_millis(1);
+/// How long a member of a failed test tries to leave its group.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A load of consumers.
 #[derive(Clone, Debug)]
@@ -39,58 +43,130 @@ pub struct ConsumeLoad {
 /// Starts one consumer per client.
 ///
 /// # Errors
-/// If the end offsets are unavailable, or a consumer cannot join the group.
+/// As [`Consumers::open`] and [`Consumers::join`].
 pub async fn consume(clients: &[Client], load: &ConsumeLoad) -> Result<Run, Failure> {
-    let condition = StopCondition::new(&clients[0], load).await?;
-    let mut readers = Vec::with_capacity(clients.len());
-    for (number, client) in clients.iter().enumerate() {
-        readers.push(Reader::open(client, load, number, clients.len())?);
+    let mut consumers = Consumers::open(clients, load).await?;
+    consumers.join().await?;
+    Ok(consumers.start())
+}
+
+/// The consumers of a load, before its clock starts.
+pub struct Consumers {
+    /// Each with the records that it has received while it joined its group.
+    readers: Vec<(Reader, Vec<ConsumedRecord>)>,
+    load: ConsumeLoad,
+    condition: StopCondition,
+    /// The longest wait for an assignment, and for a record in a run without a duration.
+    timeout: Duration,
+    /// The start of the poll that brought the first assignment.
+    assigned_at: Option<Instant>,
+}
+
+impl Consumers {
+    /// Opens one consumer per client.
+    ///
+    /// # Errors
+    /// If the end offsets are unavailable, or the config is not valid for a group.
+    pub async fn open(clients: &[Client], load: &ConsumeLoad) -> Result<Consumers, Failure> {
+        let condition = StopCondition::new(&clients[0], load).await?;
+        let open = |(number, client)| Reader::open(client, load, number, clients.len());
+        let readers = clients.iter().enumerate().map(open).collect::<Result<_, _>>()?;
+        Ok(Consumers::new(readers, &clients[0], load, condition))
     }
-    Ok(start(readers, load, condition))
-}
 
-/// Starts one member of a share group per client. Each accepts all its records. A group that has never
-/// read the topic begins at the first record.
-///
-/// # Errors
-/// If the end offsets are unavailable, or the group is no share group.
-pub async fn consume_shared(
-    clients: &[Client],
-    load: &ConsumeLoad,
-    group: &str,
-) -> Result<Run, Failure> {
-    let condition = StopCondition::new(&clients[0], load).await?;
-    let first = |partition| (load.topic.clone(), partition, OffsetSpec::Earliest);
-    let partitions = (0..load.partitions).map(first).collect();
-    Admin::new(&clients[0]).begin_share_topics(group, partitions).await?;
-    let mut config = ShareConfig::default();
-    config.max_records = load.consumer.max_poll_records;
-    let member = |client| {
-        let topics = std::slice::from_ref(&load.topic);
-        let member = Box::new(ShareConsumer::subscribe(client, group, topics, config.clone()));
-        Reader::Shared { member, admin: Admin::new(client), group: group.to_owned() }
-    };
-    Ok(start(clients.iter().map(member).collect(), load, condition))
-}
-
-fn start(readers: Vec<Reader>, load: &ConsumeLoad, condition: StopCondition) -> Run {
-    let condition = Arc::new(condition);
-    let mut run = Run::start(load.length.warm_up);
-    for reader in readers {
-        let clock = run.clock();
-        let until = load.length.duration.map(|duration| clock.measured_from + duration);
-        let worker = Worker {
-            reader,
-            topic: load.topic.clone(),
-            condition: condition.clone(),
-            until,
-            clock,
-            meter: run.meter(),
-            stop: run.stopped(),
+    /// Opens one member of a share group per client. Each accepts all its records. A group that has
+    /// never read the topic begins at the first record.
+    ///
+    /// # Errors
+    /// If the end offsets are unavailable, or the group is no share group.
+    pub async fn open_shared(
+        clients: &[Client],
+        load: &ConsumeLoad,
+        group: &str,
+    ) -> Result<Consumers, Failure> {
+        let condition = StopCondition::new(&clients[0], load).await?;
+        let first = |partition| (load.topic.clone(), partition, OffsetSpec::Earliest);
+        let partitions = (0..load.partitions).map(first).collect();
+        Admin::new(&clients[0]).begin_share_topics(group, partitions).await?;
+        let mut config = ShareConfig::default();
+        config.max_records = load.consumer.max_poll_records;
+        let member = |client| {
+            let topics = std::slice::from_ref(&load.topic);
+            let member = Box::new(ShareConsumer::subscribe(client, group, topics, config.clone()));
+            Reader::Shared { member, admin: Admin::new(client), group: group.to_owned() }
         };
-        run.spawn(worker.read());
+        Ok(Consumers::new(clients.iter().map(member).collect(), &clients[0], load, condition))
     }
-    run
+
+    fn new(
+        readers: Vec<Reader>,
+        client: &Client,
+        load: &ConsumeLoad,
+        condition: StopCondition,
+    ) -> Consumers {
+        Consumers {
+            readers: readers.into_iter().map(|reader| (reader, Vec::new())).collect(),
+            load: load.clone(),
+            condition,
+            timeout: client.config().api_timeout,
+            assigned_at: None,
+        }
+    }
+
+    /// Waits until the group assigns a partition to one of the consumers, and returns the length of
+    /// the wait; `None` without a group.
+    ///
+    /// # Errors
+    /// If the group refuses a member, or assigns nothing within the timeout of the clients.
+    pub async fn join(&mut self) -> Result<Option<Duration>, Failure> {
+        if self.readers.iter().all(|(reader, _)| matches!(reader, Reader::Plain(_))) {
+            return Ok(None);
+        }
+        let began = Instant::now();
+        while began.elapsed() < self.timeout {
+            for (reader, received) in &mut self.readers {
+                let polled_at = Instant::now();
+                let (is_assigned, records) = reader.poll(Duration::ZERO).await?;
+                received.extend(records);
+                if is_assigned {
+                    self.assigned_at = Some(polled_at);
+                    return Ok(Some(polled_at - began));
+                }
+            }
+            tokio::time::sleep(JOIN_CHECK).await;
+        }
+        Err(Failure::NotAssigned(self.timeout))
+    }
+
+    /// Leaves the group without a run, so that the next test need not wait for these members.
+    pub async fn leave(self) {
+        for (reader, _) in self.readers {
+            reader.leave().await;
+        }
+    }
+
+    /// Starts to read. After [`Self::join`], the clock runs from the first assignment.
+    pub fn start(self) -> Run {
+        let started = self.assigned_at.unwrap_or_else(Instant::now);
+        let condition = Arc::new(self.condition);
+        let last_record = Arc::new(Mutex::new(started));
+        let mut run = Run::new(started, self.load.length);
+        for (reader, received) in self.readers {
+            let worker = Worker {
+                reader,
+                topic: self.load.topic.clone(),
+                condition: condition.clone(),
+                last_record: last_record.clone(),
+                timeout: self.timeout,
+                clock: run.clock(),
+                meter: run.meter(),
+                stop: run.stopped(),
+            };
+            worker.count(&received);
+            run.spawn(worker.read());
+        }
+        run
+    }
 }
 
 /// The partitions of consumer `number`, if `among` consumers share them.
@@ -183,21 +259,28 @@ impl Reader {
         Ok(Reader::Plain(consumer))
     }
 
-    async fn poll(&mut self) -> Result<Vec<ConsumedRecord>, Failure> {
+    /// Returns whether this poll shows an assignment of a group, and the records.
+    async fn poll(&mut self, wait: Duration) -> Result<(bool, Vec<ConsumedRecord>), Failure> {
         Ok(match self {
-            Reader::Plain(consumer) => consumer.poll(POLL_TIMEOUT).await?,
-            Reader::Member(member) => match member.poll(POLL_TIMEOUT).await? {
-                GroupEvent::Records(records) => records,
-                GroupEvent::Assigned(_) | GroupEvent::Revoked(_) | GroupEvent::Lost(_) => {
-                    Vec::new()
-                }
+            Reader::Plain(consumer) => (false, consumer.poll(wait).await?),
+            Reader::Member(member) => match member.poll(wait).await? {
+                GroupEvent::Records(records) => (false, records),
+                GroupEvent::Assigned(partitions) => (!partitions.is_empty(), Vec::new()),
+                GroupEvent::Revoked(_) | GroupEvent::Lost(_) => (false, Vec::new()),
             },
             Reader::Shared { member, .. } => {
-                let held = member.poll(POLL_TIMEOUT).await?;
+                let held = member.poll(wait).await?;
                 held.iter().for_each(|record| member.acknowledge(record, Acknowledgement::Accept));
-                held.into_iter().map(|held| held.record).collect()
+                // The response to the first fetch has the duration of locks.
+                let has_fetched = member.lock_duration().is_some();
+                (has_fetched, held.into_iter().map(|held| held.record).collect())
             }
         })
+    }
+
+    /// Closes the consumer after a failure, which the cluster may not have survived.
+    async fn leave(self) {
+        let _ = tokio::time::timeout(LEAVE_TIMEOUT, self.close()).await; // else its session expires
     }
 
     async fn close(self) -> Result<(), Failure> {
@@ -214,7 +297,9 @@ struct Worker {
     reader: Reader,
     topic: TopicName,
     condition: Arc<StopCondition>,
-    until: Option<Instant>,
+    /// When any consumer of the load has last received a record.
+    last_record: Arc<Mutex<Instant>>,
+    timeout: Duration,
     clock: Clock,
     meter: Arc<Meter>,
     stop: CancellationToken,
@@ -222,11 +307,16 @@ struct Worker {
 
 impl Worker {
     async fn read(mut self) -> Result<(), Failure> {
-        while !self.stop.is_cancelled() && self.until.is_none_or(|until| Instant::now() < until) {
-            let records = self.reader.poll().await?;
+        let until = self.clock.until;
+        while !self.stop.is_cancelled() && until.is_none_or(|until| Instant::now() < until) {
+            let (_, records) = self.reader.poll(POLL_TIMEOUT).await?;
             self.count(&records);
             if self.is_done(records.is_empty()).await? {
                 break;
+            }
+            if until.is_none() && self.last_record.lock().elapsed() >= self.timeout {
+                self.reader.leave().await;
+                return Err(Failure::NotReceived(self.timeout));
             }
             // A poll with prefetched records never yields the thread.
             tokio::task::yield_now().await;
@@ -257,6 +347,7 @@ impl Worker {
         if records.is_empty() {
             return;
         }
+        *self.last_record.lock() = now;
         if now < self.clock.measured_from {
             self.meter.lock().warm_up_records += records.len() as u64;
             return;

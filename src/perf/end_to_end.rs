@@ -46,7 +46,7 @@ pub async fn end_to_end(
     }
     let opened = produce::open(producers, &load.produce).await?;
     let timeout = consumers.first().map_or(POLL_TIMEOUT, |client| client.config().api_timeout);
-    let mut run = Run::start(load.produce.length.warm_up);
+    let mut run = Run::new(Instant::now(), load.produce.length);
     let (header, unread) = (DueHeader::new(run.clock()), Arc::<UnreadCount>::default());
     produce::start(&mut run, opened, &load.produce, Some((header, &unread)))?;
     for consumer in readers {

@@ -1,8 +1,12 @@
 //! Errors that end a run, or that a run counts by kind.
 
 use std::io;
+use std::time::Duration;
 
 use klog_client::{ClientError, ConsumeError, GroupError, ProduceError, TransactionError};
+
+/// The [`kind`] of a record that has waited too long.
+pub(super) const NOT_ACKNOWLEDGED: &str = "not-acknowledged";
 
 /// Why a run ended early, or a record failed.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +35,15 @@ pub enum Failure {
         /// The number of records.
         count: u64,
     },
+    /// The producers have waited for the timeout of their client.
+    #[error("the cluster has acknowledged no record for {0:?}")]
+    NotAcknowledged(Duration),
+    /// The consumers have waited for the timeout of their client.
+    #[error("no record has arrived for {0:?}")]
+    NotReceived(Duration),
+    /// The members of a group have waited for the timeout of their client.
+    #[error("the group has assigned no partition within {0:?}")]
+    NotAssigned(Duration),
     /// A producer or consumer task panicked.
     #[error("a producer or consumer of the load has crashed")]
     Crashed,
@@ -42,7 +55,7 @@ pub(super) fn kind(error: &ProduceError) -> &'static str {
         ProduceError::Refused { code, .. } => code.name(),
         ProduceError::TooLarge { .. } => "record-too-large",
         ProduceError::Blocked { .. } => "no-room",
-        ProduceError::TimedOut { .. } => "not-acknowledged",
+        ProduceError::TimedOut { .. } => NOT_ACKNOWLEDGED,
         ProduceError::Client(error) => error.code().map_or("client", |code| code.name()),
         ProduceError::Aborted { .. } => "transaction-aborted",
         ProduceError::Transaction(error) => transaction_kind(error),

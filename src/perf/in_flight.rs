@@ -1,7 +1,7 @@
 //! Records that were sent and not acknowledged yet.
 
 use std::collections::VecDeque;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::clock::Clock;
 use super::failure::kind;
@@ -13,6 +13,8 @@ use klog_client::Delivery;
 #[derive(Default)]
 pub(super) struct InFlight {
     by_partition: Vec<VecDeque<Sent>>,
+    /// The first of the latest checks that found records in flight and none completed.
+    waiting_since: Option<Instant>,
 }
 
 struct Sent {
@@ -30,6 +32,16 @@ impl InFlight {
         self.by_partition[at].push_back(Sent { delivery, due, bytes });
     }
 
+    /// The number of records.
+    pub(super) fn len(&self) -> usize {
+        self.by_partition.iter().map(VecDeque::len).sum()
+    }
+
+    /// How long records have been in flight while none was completed.
+    pub(super) fn stalled_for(&self) -> Duration {
+        self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
     /// Removes completed records. Counts the failed ones, and calls `on_delivered` for each
     /// delivered one with the times at which it was due and done, and its size.
     fn remove_completed(
@@ -37,6 +49,7 @@ impl InFlight {
         counts: &mut Counts,
         mut on_delivered: impl FnMut(&mut Counts, Instant, Instant, usize),
     ) {
+        let before = self.len();
         for queue in &mut self.by_partition {
             while let Some(first) = queue.front()
                 && let Some((at, result)) = first.delivery.settled()
@@ -48,6 +61,8 @@ impl InFlight {
                 queue.pop_front();
             }
         }
+        let is_waiting = before > 0 && self.len() == before;
+        self.waiting_since = is_waiting.then(|| self.waiting_since.unwrap_or_else(Instant::now));
     }
 
     /// Counts the records that were delivered or have failed.

@@ -27,7 +27,7 @@ mod sender;
 mod summary;
 
 pub use ack_server::AckServer;
-pub use consume::{ConsumeLoad, consume, consume_shared};
+pub use consume::{ConsumeLoad, Consumers, consume};
 pub use end_to_end::{EndToEndLoad, end_to_end};
 pub use failure::Failure;
 pub use interval_log::IntervalLog;

@@ -2,7 +2,7 @@
 
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use tokio_util::sync::CancellationToken;
 
@@ -56,21 +56,22 @@ pub struct ProduceLoad {
 /// If the coordinator refuses a transactional id, or the system has no timer left.
 pub async fn produce(clients: &[Client], load: &ProduceLoad) -> Result<Run, Failure> {
     let producers = open(clients, load).await?;
-    let mut run = Run::start(load.length.warm_up);
+    let mut run = Run::new(Instant::now(), load.length);
     start(&mut run, producers, load, None)?;
     Ok(run)
 }
 
-/// Opens the producers before the clock of the run starts.
+/// Opens the producers before the clock of the run starts. Each comes with the timeout of its client.
 pub(super) async fn open(
     clients: &[Client],
     load: &ProduceLoad,
-) -> Result<Vec<AnyProducer>, Failure> {
+) -> Result<Vec<(AnyProducer, Duration)>, Failure> {
     let mut producers = Vec::with_capacity(clients.len());
     for (number, client) in clients.iter().enumerate() {
         let mut config = load.producer.clone();
         config.transactional_id = config.transactional_id.map(|id| format!("{id}-{number}"));
-        producers.push(AnyProducer::open(client, config, load.transaction_size).await?);
+        let producer = AnyProducer::open(client, config, load.transaction_size).await?;
+        producers.push((producer, client.config().api_timeout));
     }
     Ok(producers)
 }
@@ -79,17 +80,18 @@ pub(super) async fn open(
 /// them.
 pub(super) fn start(
     run: &mut Run,
-    producers: Vec<AnyProducer>,
+    producers: Vec<(AnyProducer, Duration)>,
     load: &ProduceLoad,
     end_to_end: Option<(DueHeader, &Arc<UnreadCount>)>,
 ) -> Result<(), Failure> {
     let among = producers.len();
-    for (number, producer) in producers.into_iter().enumerate() {
+    for (number, (producer, timeout)) in producers.into_iter().enumerate() {
         let (header, unread) = end_to_end.unzip();
         let end_to_end = unread.map(ActiveProducer::new);
         let clock = run.clock();
+        let recorder = Recorder { meter: run.meter(), clock, end_to_end, timeout };
         let worker = Worker {
-            sender: Sender::new(producer, Recorder { meter: run.meter(), clock, end_to_end }),
+            sender: Sender::new(producer, recorder),
             values: load.payload.values(),
             header,
             topic: load.topic.clone(),
@@ -103,10 +105,7 @@ pub(super) fn start(
                 let schedule = Schedule::new(per_second, length);
                 run.spawn(worker.send_on_schedule(numbers, schedule, Timer::new()?));
             }
-            SendRate::Max => {
-                let until = length.duration.map(|duration| clock.measured_from + duration);
-                run.spawn(worker.send_at_max(share(length.records, number, among), until));
-            }
+            SendRate::Max => run.spawn(worker.send_at_max(share(length.records, number, among))),
         }
     }
     Ok(())
@@ -137,7 +136,7 @@ impl Worker {
             let due = self.clock.started + due;
             while let Some(pause) = due.checked_duration_since(Instant::now()) {
                 sent_late = 0;
-                self.sender.record_completed();
+                self.sender.record_completed()?;
                 tokio::select! {
                     () = &mut stopped => return self.sender.finish().await,
                     slept = timer.sleep(pause.min(CHECK_INTERVAL)) => slept?,
@@ -146,7 +145,7 @@ impl Worker {
             self.send(due).await?;
             sent_late += 1;
             if sent_late % RECORDS_PER_TURN == 0 {
-                self.yield_thread().await;
+                self.yield_thread().await?;
                 if self.stop.is_cancelled() {
                     break;
                 }
@@ -155,23 +154,21 @@ impl Worker {
         self.sender.finish().await
     }
 
-    /// Sends records without pause until `records` of them count, or until `until`.
-    async fn send_at_max(
-        mut self,
-        records: Option<u64>,
-        until: Option<Instant>,
-    ) -> Result<(), Failure> {
+    /// Sends records without pause until `records` of them count, or the duration is over.
+    async fn send_at_max(mut self, records: Option<u64>) -> Result<(), Failure> {
+        let until = self.clock.until;
         let mut counted = 0;
         for sent in 0_u64.. {
             if sent % RECORDS_PER_TURN_AT_MAX == 0 {
-                self.yield_thread().await;
+                self.yield_thread().await?;
                 if self.stop.is_cancelled() {
                     break;
                 }
             }
             let now = Instant::now();
-            if until.is_some_and(|until| now >= until) || records.is_some_and(|all| counted >= all)
-            {
+            // The first record is due at the start, however late this task begins.
+            let is_over = sent > 0 && until.is_some_and(|until| now >= until);
+            if is_over || records.is_some_and(|all| counted >= all) {
                 break;
             }
             counted += u64::from(now >= self.clock.measured_from);
@@ -180,9 +177,10 @@ impl Worker {
         self.sender.finish().await
     }
 
-    async fn yield_thread(&mut self) {
-        self.sender.record_completed();
+    async fn yield_thread(&mut self) -> Result<(), Failure> {
+        self.sender.record_completed()?;
         tokio::task::yield_now().await;
+        Ok(())
     }
 
     async fn send(&mut self, due: Instant) -> Result<(), Failure> {

@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 use super::clock::Clock;
 use super::failure::Failure;
 use super::meter::{Counts, Meter};
+use super::schedule::RunLength;
 
 /// The length of an interval.
 const SECOND: Duration = Duration::from_secs(1);
@@ -40,11 +41,11 @@ pub struct Interval {
 }
 
 impl Run {
-    /// Starts the clock of a run.
-    pub(super) fn start(warm_up: Duration) -> Run {
-        let clock = Clock::start(warm_up);
+    /// A run without workers, whose clock began at `started`.
+    pub(super) fn new(started: Instant, length: RunLength) -> Run {
+        let clock = Clock::new(started, length);
         // The first interval is shorter if that makes an interval end with the warm-up.
-        let first = Duration::from_nanos(u64::from(warm_up.subsec_nanos()));
+        let first = Duration::from_nanos(u64::from(length.warm_up.subsec_nanos()));
         let first = if first.is_zero() { SECOND } else { first };
         Run {
             clock,
@@ -85,6 +86,16 @@ impl Run {
     /// Stops sending. [`Self::next`] still waits for the records in flight.
     pub fn stop(&self) {
         self.stop.cancel();
+    }
+
+    /// The end of the duration. Late records and those in flight keep the run going beyond it.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.clock.until
+    }
+
+    /// Whether [`Self::next`] has returned the last interval.
+    pub fn is_over(&self) -> bool {
+        self.is_over
     }
 
     /// The time since the start.

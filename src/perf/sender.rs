@@ -4,11 +4,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::time::{Interval, MissedTickBehavior};
+use tokio::time::{Interval, MissedTickBehavior, timeout};
 
 use super::clock::Clock;
 use super::end_to_end::ActiveProducer;
-use super::failure::{Failure, kind, transaction_kind};
+use super::failure::{Failure, NOT_ACKNOWLEDGED, kind, transaction_kind};
 use super::in_flight::InFlight;
 use super::meter::Meter;
 use klog_client::{
@@ -62,6 +62,8 @@ pub(super) struct Recorder {
     pub(super) clock: Clock,
     /// Set if a consumer measures the records. Deliveries are then only added up.
     pub(super) end_to_end: Option<ActiveProducer>,
+    /// The longest wait for an acknowledgement or a commit.
+    pub(super) timeout: Duration,
 }
 
 impl Recorder {
@@ -79,11 +81,21 @@ impl Recorder {
         self.meter.lock().failed_with(kind, count, why.into());
     }
 
-    fn record_completed(&self, in_flight: &mut InFlight) {
+    /// Counts the records that the producer gives up, and returns the reason.
+    fn give_up(&self, records: usize) -> Failure {
+        self.failed(NOT_ACKNOWLEDGED, records as u64, Failure::NotAcknowledged(self.timeout));
+        Failure::NotAcknowledged(self.timeout)
+    }
+
+    fn record_completed(&self, in_flight: &mut InFlight) -> Result<(), Failure> {
         match &self.end_to_end {
             Some(producer) => producer.delivered(in_flight.count_failures(&self.meter)),
             None => in_flight.count(&self.meter, self.clock),
         }
+        if in_flight.stalled_for() >= self.timeout {
+            return Err(self.give_up(in_flight.len()));
+        }
+        Ok(())
     }
 }
 
@@ -110,7 +122,7 @@ impl Sender {
                     Some(sent) => sent,
                     None => {
                         let sending = producer.send(record);
-                        recording(sending, &mut self.checks, &self.recorder, in_flight).await
+                        recording(sending, &mut self.checks, &self.recorder, in_flight).await?
                     }
                 };
                 match sent {
@@ -138,21 +150,24 @@ impl Sender {
     }
 
     /// Counts the records that are complete.
-    pub(super) fn record_completed(&mut self) {
-        if let AnyProducer::Plain { in_flight, .. } = &mut self.producer {
-            self.recorder.record_completed(in_flight);
+    ///
+    /// # Errors
+    /// If none has been completed within the timeout.
+    pub(super) fn record_completed(&mut self) -> Result<(), Failure> {
+        match &mut self.producer {
+            AnyProducer::Plain { in_flight, .. } => self.recorder.record_completed(in_flight),
+            AnyProducer::Transactional { .. } => Ok(()),
         }
     }
 
     /// Waits for all deliveries, and ends the open transaction.
     ///
     /// # Errors
-    /// If the transaction cannot be ended.
+    /// If the deliveries stall, or the transaction cannot be ended.
     pub(super) async fn finish(mut self) -> Result<(), Failure> {
         if let AnyProducer::Plain { producer, in_flight } = &mut self.producer {
-            recording(producer.flush(), &mut self.checks, &self.recorder, in_flight).await;
-            self.recorder.record_completed(in_flight);
-            return Ok(());
+            recording(producer.flush(), &mut self.checks, &self.recorder, in_flight).await?;
+            return self.recorder.record_completed(in_flight);
         }
         self.end_transaction().await
     }
@@ -166,7 +181,10 @@ impl Sender {
             return Ok(());
         }
         let records = std::mem::take(open);
-        let error: TransactionError = match producer.commit().await {
+        let Ok(committed) = timeout(self.recorder.timeout, producer.commit()).await else {
+            return Err(self.recorder.give_up(records.len()));
+        };
+        let error: TransactionError = match committed {
             Ok(()) => {
                 self.recorder.delivered(&records, Instant::now());
                 return Ok(());
@@ -188,13 +206,13 @@ async fn recording<T>(
     checks: &mut Interval,
     recorder: &Recorder,
     in_flight: &mut InFlight,
-) -> T {
+) -> Result<T, Failure> {
     let mut work = pin!(work);
     loop {
         tokio::select! {
             biased;
-            done = &mut work => return done,
-            _ = checks.tick() => recorder.record_completed(in_flight),
+            done = &mut work => return Ok(done),
+            _ = checks.tick() => recorder.record_completed(in_flight)?,
         }
     }
 }

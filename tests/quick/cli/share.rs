@@ -106,12 +106,12 @@ fn group_with_a_member_reads_a_second_topic_from_its_start() {
 #[test]
 fn perf_test_drains_a_queue_once() {
     let (server, _data) = with_records(5000);
-    let records = || {
+    let records = |code: i32| {
         let line = "perf-test consume --topic t -g g --share --consumers 2 --format json";
-        let printed = klog(&server, line);
-        serde_json::from_str::<Value>(printed.lines().last().unwrap()).unwrap()["records"].clone()
+        let assert = server.klog(line.split(' ')).assert().code(code);
+        serde_json::from_slice::<Value>(&assert.get_output().stdout).unwrap()["records"].clone()
     };
-    assert_eq!([records(), records()], [5000, 0]);
+    assert_eq!([records(0), records(1)], [5000, 0]);
 }
 
 #[test]

@@ -156,6 +156,8 @@ pub struct LengthArgs {
     pub records: Option<u64>,
 
     /// Stop after this time [default: 10s, or no limit with --records]
+    ///
+    /// Records that are late or in flight get up to 3 more seconds.
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     pub duration: Option<Duration>,
 
@@ -231,7 +233,7 @@ impl OutArgs {
         let mut all = settings.concat();
         all.push(named("rate", described));
         all.extend(describe_length(length));
-        Test { name, rate: Some(rate), length, format, html, settings: all }
+        Test { name, rate: Some(rate), length, join_time: None, format, html, settings: all }
     }
 }
 

@@ -65,6 +65,11 @@ impl Case {
         matches!(self, Case::Consume1KiB | Case::Consume100B)
     }
 
+    /// The records per second of a case with a fixed rate.
+    pub fn rate(self) -> Option<u64> {
+        matches!(self, Case::Produce10k | Case::EndToEnd10k).then_some(10_000)
+    }
+
     /// Writes the records that a reading case needs.
     ///
     /// # Errors
@@ -138,21 +143,20 @@ impl Case {
     }
 
     fn load(self, topic: &TopicName, length: RunLength) -> ProduceLoad {
-        let has_rate = matches!(self, Case::Produce10k | Case::EndToEnd10k);
         let is_transactional = self == Case::Transactions;
         let mut producer = ProducerConfig { batch_bytes: 64 << 10, ..ProducerConfig::default() };
         if self == Case::Produce1KiB {
             (producer.acks, producer.idempotent, producer.may_reorder) =
                 (Acks::Leader, false, true);
         }
-        if has_rate {
+        if self.rate().is_some() {
             producer.linger = Duration::ZERO;
         }
         producer.transactional_id = is_transactional.then(|| topic.to_string());
         ProduceLoad {
             topic: topic.clone(),
             producer,
-            rate: if has_rate { SendRate::PerSecond(10_000) } else { SendRate::Max },
+            rate: self.rate().map_or(SendRate::Max, SendRate::PerSecond),
             length,
             payload: Payload::Random(self.size()),
             transaction_size: is_transactional.then_some(100),

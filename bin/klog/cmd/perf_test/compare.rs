@@ -13,7 +13,7 @@ use super::args::named;
 use super::case::{Case, Measure};
 use super::clients;
 use super::page;
-use super::report::{explained, succeeded};
+use super::report::{explained, missed_rate, note_if_empty, succeeded};
 use super::watch::watch;
 use crate::client_args::ClientArgs;
 use crate::connect::{self, Properties, explain};
@@ -209,7 +209,13 @@ async fn measure(
     }
     let length = RunLength { warm_up: args.warmup, records: None, duration: Some(args.duration) };
     let run = case.start(clients, topic, length).await.map_err(explained)?;
-    Ok(case.measures(&finish(run, signals).await?))
+    let summary = finish(run, signals).await?;
+    note_if_empty(&summary, case.reads());
+    if let Some(note) = case.rate().and_then(|rate| missed_rate(rate, &summary)) {
+        let servers = clients[0].config().bootstrap.join(",");
+        tracing::warn!("{} on {servers}: {note}", case.name());
+    }
+    Ok(case.measures(&summary))
 }
 
 /// Waits for the end of a run; a signal ends it at once, and its results are dropped.

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klog_base::TopicName;
+use klog_base::{TopicName, printable_message};
 use klog_client::{ClientConfig, ConsumerConfig, Isolation, OffsetReset, Role};
-use klog_perf::{self as perf, ConsumeLoad, RunLength};
+use klog_perf::{ConsumeLoad, Consumers, RunLength};
 
 use super::args::{describe_length, named};
 use super::report::{Test, carry_out, explained};
 use super::{clients, topic};
 use crate::client_args::ClientArgs;
 use crate::connect::Properties;
-use crate::output::ListFormat;
+use crate::output::{ListFormat, message, note};
 use crate::signals::Signals;
 use crate::values;
 
@@ -36,7 +36,7 @@ pub struct Args {
 
     /// Stop after N records
     ///
-    /// If the topic has fewer, klog waits for more.
+    /// If the topic has fewer, klog waits for more, each time for up to --timeout.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     records: Option<u64>,
 
@@ -54,8 +54,8 @@ pub struct Args {
 
     /// Read as members of this group, from its committed offsets
     ///
-    /// Without a group, each consumer reads some of the partitions from the first record, and
-    /// commits nothing.
+    /// The members commit their offsets, and the clock starts with the first assignment. Without a
+    /// group, each consumer reads some of the partitions from the first record, and commits nothing.
     #[arg(short, long, value_name = "GROUP", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     group: Option<String>,
 
@@ -87,29 +87,49 @@ pub async fn run(args: Args, signals: &mut Signals, shown: bool) -> anyhow::Resu
         properties.set("group.id", group);
     }
     let (client, consumer) = configs(&properties, &args.client)?;
+    let group = consumer.group.id.clone();
+    let is_typed =
+        args.group.is_some() || args.client.properties.iter().any(|(name, _)| name == "group.id");
+    if let Some(group) = group.as_ref().filter(|_| !is_typed) {
+        message(printable_message(&format!(
+            "reading as group {group}, from group.id in the properties file or profile: the test moves its offsets; -g selects another group"
+        )));
+    }
     let clients = clients::connect(&client, args.consumers, signals).await?;
     let length = RunLength { warm_up: args.warmup, records: args.records, duration: args.duration };
     let prepared = async {
-        let partitions = topic::ensure(&clients[0], &args.topic, None).await?;
+        let partitions = topic::require(&clients[0], &args.topic).await?;
         let load = ConsumeLoad { topic: args.topic.clone(), partitions, consumer, length };
-        let run = match args.group.as_deref().filter(|_| args.share) {
-            Some(group) => perf::consume_shared(&clients, &load, group).await,
-            None => perf::consume(&clients, &load).await,
+        let consumers = match args.group.as_deref().filter(|_| args.share) {
+            Some(group) => Consumers::open_shared(&clients, &load, group).await,
+            None => Consumers::open(&clients, &load).await,
         };
-        Ok((run.map_err(explained)?, partitions))
+        Ok((consumers.map_err(explained)?, partitions))
     };
-    let (run, partitions) = clients::until_signal(signals, prepared).await?;
+    let (mut consumers, partitions) = clients::until_signal(signals, prepared).await?;
+    let joined = async { consumers.join().await.map_err(explained) };
+    let join_time = match clients::until_signal(signals, joined).await {
+        Ok(time) => time,
+        Err(error) => {
+            consumers.leave().await;
+            return Err(error);
+        }
+    };
+    let run = consumers.start();
+    if let Some(seconds) = join_time.map(|time| time.as_secs_f64()) {
+        note(format!("joining the group took {seconds:.1} s, which the results leave out"));
+    }
     let mut settings = vec![
         named("servers", client.bootstrap.join(", ")),
         named("topic", &args.topic),
         named("partitions", partitions),
         named("consumers", args.consumers),
-        named("group", args.group.as_deref().unwrap_or("none")),
+        named("group", group.as_deref().unwrap_or("none")),
     ];
     settings.extend(args.share.then(|| named("type of the group", "share")));
     settings.extend(describe_length(length));
     let (format, html) = (args.format, args.html);
-    let test = Test { name: "consume", rate: None, length, format, html, settings };
+    let test = Test { name: "consume", rate: None, length, join_time, format, html, settings };
     carry_out(test, run, None, signals, shown).await
 }
 

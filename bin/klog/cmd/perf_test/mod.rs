@@ -26,7 +26,7 @@ use crate::signals::Signals;
 /// throughput; the latencies are mostly the wait in the producer's own buffer.
 ///
 /// 1 MB is 10⁶ bytes of keys and values. Ctrl-C ends a run early and prints the results so far. The
-/// exit code is 1 if any record failed.
+/// exit code is 1 if any record failed, if none was measured, or after --timeout without progress.
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,

@@ -2,19 +2,25 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use klog_perf::{Failure, Histogram, Run, RunLength, SendRate, Summary};
 use serde::Serialize;
 
 use super::page::{self, Settings};
-use super::watch::{Log, Outcome, watch};
+use super::watch::{CATCH_UP, Log, Outcome, watch};
 use crate::connect::explain;
+use crate::exit::advise;
+use crate::omissions;
 use crate::output::{ListFormat, Progress, Row, Rows, message};
 use crate::signals::Signals;
 
 /// Explains the latencies of a closed loop.
 const CLOSED_LOOP_NOTE: &str = "closed loop: the latencies include the wait in the producer's own buffer, so this is not a service time; --rate N measures one";
+
+/// A short run has missed its rate if it is so far behind, and below 90 % of the rate.
+const NOTICEABLE_DELAY: Duration = Duration::from_millis(100);
 
 /// The results of a test.
 #[derive(Serialize, Debug)]
@@ -29,8 +35,10 @@ pub struct Report {
     latency_ms: Latency,
     #[serde(rename = "loop")]
     load_loop: Option<&'static str>,
-    pub note: Option<&'static str>,
+    pub note: Option<String>,
     pub errors_by_kind: BTreeMap<&'static str, u64>,
+    /// The wait for the first assignment of a group, which is no part of `seconds`.
+    join_seconds: Option<f64>,
 }
 
 /// Latencies in ms; null without latencies.
@@ -64,11 +72,12 @@ impl Latency {
 }
 
 impl Report {
-    /// Summarizes a run. `rate` is `None` without producers.
-    pub fn new(test: &'static str, rate: Option<SendRate>, summary: &Summary) -> Report {
+    /// Summarizes a run.
+    fn new(test: &Test, summary: &Summary) -> Report {
         let counts = &summary.counts;
+        let rate = test.rate;
         Report {
-            test,
+            test: test.name,
             records: counts.records,
             bytes: counts.bytes,
             seconds: rounded(summary.time.as_secs_f64(), 3),
@@ -77,8 +86,13 @@ impl Report {
             errors: counts.failed(),
             latency_ms: Latency::of(&counts.latencies),
             load_loop: rate.map(|rate| if rate == SendRate::Max { "closed" } else { "open" }),
-            note: (rate == Some(SendRate::Max)).then_some(CLOSED_LOOP_NOTE),
+            note: match rate {
+                Some(SendRate::Max) => Some(CLOSED_LOOP_NOTE.to_owned()),
+                Some(SendRate::PerSecond(rate)) => missed_rate(rate, summary),
+                None => None,
+            },
             errors_by_kind: counts.errors.clone(),
+            join_seconds: test.join_time.map(|time| rounded(time.as_secs_f64(), 3)),
         }
     }
 
@@ -140,6 +154,8 @@ pub struct Test {
     /// The rate of the producers; `None` without producers.
     pub rate: Option<SendRate>,
     pub length: RunLength,
+    /// The wait for the first assignment; `None` without a group.
+    pub join_time: Option<Duration>,
     pub format: ListFormat,
     /// The file for an HTML page.
     pub html: Option<PathBuf>,
@@ -160,8 +176,10 @@ pub async fn carry_out(
 ) -> anyhow::Result<()> {
     let total = test.length.duration.map(|duration| duration + test.length.warm_up);
     let outcome = watch(run, signals, &Progress::of_time(shown, total), log).await?;
-    let report = Report::new(test.name, test.rate, &outcome.summary);
-    let note = report.note.filter(|_| test.format != ListFormat::Json);
+    let report = Report::new(&test, &outcome.summary);
+    // A missed rate is a surprise, so it is also said beside JSON.
+    let is_expected = test.format == ListFormat::Json && test.rate == Some(SendRate::Max);
+    let note = report.note.clone().filter(|_| !is_expected);
     if let Some(path) = &test.html {
         page::write(path, &page::of_test(&report, &outcome.summary, &test.settings))?;
     }
@@ -171,8 +189,41 @@ pub async fn carry_out(
     if let Some(note) = note {
         message(note);
     }
-    succeeded(outcome)?;
-    Ok(signals.check()?)
+    let summary = succeeded(outcome)?;
+    signals.check()?;
+    note_if_empty(&summary, test.rate.is_none());
+    Ok(())
+}
+
+/// Adds an omission if no record counts. `only_reads`: the test has no producers.
+pub fn note_if_empty(summary: &Summary, only_reads: bool) {
+    let (why, hint) = match &summary.counts {
+        counts if counts.records > 0 => return,
+        counts if counts.warm_up_records > 0 => {
+            let hint =
+                if only_reads { "shorten --warmup" } else { "shorten --warmup, or lower the rate" };
+            ("all records fell into the warm-up", hint)
+        }
+        _ if only_reads => (
+            "no record was read",
+            "`klog perf-test produce` fills a topic; a group continues at its committed offsets",
+        ),
+        _ => ("no record was written in time", "raise --duration"),
+    };
+    omissions::add(advise(anyhow!("nothing was measured: {why}"), hint));
+}
+
+/// Describes a run that has fallen behind its `rate`. Failed records have their own report.
+pub fn missed_rate(rate: u64, summary: &Summary) -> Option<String> {
+    let reached = summary.records_per_second();
+    let delay = summary.time.as_secs_f64() - summary.counts.records as f64 / rate as f64;
+    let is_far_below = delay >= NOTICEABLE_DELAY.as_secs_f64() && reached < 0.9 * rate as f64;
+    let is_missed = is_far_below || delay >= CATCH_UP.as_secs_f64();
+    (is_missed && summary.counts.failed() == 0).then(|| {
+        format!(
+            "the rate was not reached: {reached:.0} of {rate} records/s; the latencies show the backlog, so lower the rate to measure a service time"
+        )
+    })
 }
 
 /// Returns the summary of a run without errors.
@@ -201,6 +252,17 @@ pub fn explained(failure: Failure) -> anyhow::Error {
         Failure::Transaction(error) => explain(error),
         Failure::Consume(error) => explain(error),
         Failure::Group(error) => explain(klog_client::ConsumeError::from(error)),
+        Failure::NotAcknowledged(_) => {
+            advise(failure, "`klog doctor` looks for the cause; --timeout allows a longer wait")
+        }
+        Failure::NotReceived(_) => advise(
+            failure,
+            "the topic has fewer records than --records, another member of the group has partitions, or a broker is down; --timeout allows a longer wait",
+        ),
+        Failure::NotAssigned(_) => advise(
+            failure,
+            "other members may have all partitions: select a new group with -g, or allow a longer wait with --timeout",
+        ),
         other @ (Failure::System(_) | Failure::NeverRead { .. } | Failure::Crashed) => other.into(),
     }
 }

@@ -1,7 +1,7 @@
 //! Finds or creates the topic of a load.
 
 use klog_base::TopicName;
-use klog_client::{Admin, Client, ClientError, NewTopic, TopicDescription};
+use klog_client::{Admin, Client, ClientError, NewTopic};
 
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise};
@@ -16,10 +16,8 @@ pub async fn ensure(
     partitions: Option<i32>,
 ) -> anyhow::Result<i32> {
     let admin = Admin::new(client);
-    let existing = match describe(&admin, name).await? {
-        Ok(topic) => topic.partitions.len() as i32,
-        Err(ClientError::UnknownTopic { .. }) => return create(&admin, name, partitions).await,
-        Err(error) => return Err(explain(error)),
+    let Some(existing) = count_partitions(&admin, name).await? else {
+        return create(&admin, name, partitions).await;
     };
     match partitions {
         Some(wanted) if wanted != existing => {
@@ -28,6 +26,19 @@ pub async fn ensure(
         }
         _ => Ok(existing),
     }
+}
+
+/// The number of partitions of a topic to read.
+///
+/// # Errors
+/// If the topic is missing.
+pub async fn require(client: &Client, name: &TopicName) -> anyhow::Result<i32> {
+    count_partitions(&Admin::new(client), name).await?.ok_or_else(|| {
+        let hint = format!(
+            "`klog topics list` shows the topics; `klog perf-test produce --topic {name} --partitions 1` creates and fills this one"
+        );
+        advise(ClientError::UnknownTopic { topic: name.clone() }, hint)
+    })
 }
 
 async fn create(admin: &Admin, name: &TopicName, partitions: Option<i32>) -> anyhow::Result<i32> {
@@ -43,11 +54,12 @@ async fn create(admin: &Admin, name: &TopicName, partitions: Option<i32>) -> any
     Ok(count)
 }
 
-async fn describe(
-    admin: &Admin,
-    name: &TopicName,
-) -> anyhow::Result<Result<TopicDescription, ClientError>> {
+/// `None` if the topic does not exist.
+async fn count_partitions(admin: &Admin, name: &TopicName) -> anyhow::Result<Option<i32>> {
     let described = admin.describe_topics(std::slice::from_ref(name)).await.map_err(explain)?;
-    let unknown = || Err(ClientError::UnknownTopic { topic: name.clone() });
-    Ok(described.into_iter().next().map_or_else(unknown, |(_, topic)| topic))
+    match described.into_iter().next().map(|(_, topic)| topic) {
+        Some(Ok(topic)) => Ok(Some(topic.partitions.len() as i32)),
+        None | Some(Err(ClientError::UnknownTopic { .. })) => Ok(None),
+        Some(Err(error)) => Err(explain(error)),
+    }
 }

@@ -12,8 +12,11 @@ use super::report::millis;
 use crate::output::Progress;
 use crate::signals::Signals;
 
-/// How long the records in flight may take after a signal. klog aborts a command after 5 s, and a
-/// run reports its results before that.
+/// How long after the end of the duration a producer may still send records that were due before it.
+pub const CATCH_UP: Duration = Duration::from_secs(1);
+
+/// How long the records in flight may take after a stop. klog aborts a command 5 s after a signal,
+/// and a run reports its results before that.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The HdrHistogram log of a run.
@@ -42,7 +45,8 @@ pub fn open_log(
     path.map(|path| open(path).with_context(|| cannot_write(path))).transpose()
 }
 
-/// Follows a run to its end. A signal stops the run early.
+/// Follows a run to its end. A signal stops the run early, and the end of its duration stops
+/// a run that is behind.
 ///
 /// # Errors
 /// If the log cannot be written.
@@ -54,11 +58,19 @@ pub async fn watch(
 ) -> anyhow::Result<Outcome> {
     let mut summary = Summary::default();
     let mut stopped: Option<Instant> = None;
+    let mut is_interrupted = false;
+    let overdue = run.deadline().map(|deadline| deadline + CATCH_UP);
     loop {
         let interval = tokio::select! {
             interval = run.next() => interval,
-            _ = signals.wait(), if stopped.is_none() => {
-                stopped = Some(Instant::now());
+            _ = signals.wait(), if !is_interrupted => {
+                is_interrupted = true;
+                stopped.get_or_insert_with(Instant::now);
+                run.stop();
+                continue;
+            }
+            () = sleep_until(overdue), if stopped.is_none() => {
+                stopped = run.deadline();
                 run.stop();
                 continue;
             }
@@ -69,8 +81,12 @@ pub async fn watch(
             log.write(from, interval.length, &interval.counts.latencies)
                 .context("cannot write the HdrHistogram log")?;
         }
+        // A slow cluster has been measured. A silent one gets its timeout, and fails the test.
+        let may_give_up =
+            is_interrupted || interval.counts.records + interval.counts.warm_up_records > 0;
+        let is_running = !run.is_over();
         summary.add(interval);
-        if stopped.is_some_and(|at| at.elapsed() >= STOP_TIMEOUT) {
+        if is_running && may_give_up && stopped.is_some_and(|at| at.elapsed() >= STOP_TIMEOUT) {
             tracing::warn!("the broker is slow to answer: the results lack the records in flight");
             break;
         }
@@ -78,6 +94,13 @@ pub async fn watch(
     progress.finish();
     log.map_or(Ok(()), Log::finish).context("cannot write the HdrHistogram log")?;
     Ok(Outcome { summary, failure: run.outcome().err() })
+}
+
+async fn sleep_until(at: Option<Instant>) {
+    match at {
+        Some(at) => tokio::time::sleep_until(at.into()).await,
+        None => std::future::pending().await,
+    }
 }
 
 /// Describes one second of the run.

@@ -72,7 +72,7 @@ fn head(report: &Report, summary: &Summary) -> String {
     }
     text += &tile("failed", &grouped(report.errors), "records");
     text += "</div>\n";
-    if let Some(note) = report.note {
+    if let Some(note) = &report.note {
         text += &format!("<p class=\"note\">{note}</p>\n");
     }
     if report.errors > 0 {
