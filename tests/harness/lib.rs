@@ -20,6 +20,7 @@ pub mod listening;
 #[cfg(feature = "ci")]
 pub mod loads;
 pub mod local_cluster;
+pub mod localhost;
 #[cfg(feature = "ci")]
 pub mod managed;
 pub mod mirror;

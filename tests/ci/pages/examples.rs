@@ -1,7 +1,6 @@
-//! Runs the examples of README.md and docs/ as typed, on a free port instead of 9092.
+//! Checks the configuration files and the systemd unit in docs/.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
@@ -9,37 +8,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 use harness::checkout;
-use harness::ports::free_address;
 use harness::process::run;
-
-#[test]
-fn readme_examples_work_as_typed() {
-    let home = TempDir::new().expect("a temporary folder can be made");
-    let address = free_address();
-    let readme = read("README.md");
-    fs::write(home.path().join("README.md"), &readme).expect("can be written");
-    let examples = blocks(&readme, "sh").replace("127.0.0.1:9092", &address);
-    assert!(examples.contains("klog serve &"), "README has no examples");
-
-    // `klog` listens on the free port where the examples give none.
-    let wrapper = format!(
-        "#!/bin/sh\ncase $1 in serve) set -- \"$@\" --listen {address};; esac\nexec {} \"$@\"\n",
-        checkout::binary()
-    );
-    let bin = home.path().join("bin");
-    fs::create_dir(&bin).expect("can be made");
-    fs::write(bin.join("klog"), wrapper).expect("can be written");
-    fs::set_permissions(bin.join("klog"), fs::Permissions::from_mode(0o755)).expect("can be set");
-
-    let path = format!("{}:{}", bin.display(), std::env::var("PATH").expect("there is a PATH"));
-    let script = format!("set -eux -o pipefail\ntrap 'kill %1' EXIT\n{examples}");
-    let mut command = Command::new("bash");
-    command.args(["-c", &script]).current_dir(home.path());
-    command.env_remove("LD_LIBRARY_PATH").env("PATH", path).env("KLOG_BOOTSTRAP_SERVERS", &address);
-    let printed = run(&mut command, b"", harness::wait::PATIENCE).text();
-    assert!(printed.contains("a Kafka-compatible log"), "kcat printed no README\n{printed}");
-    assert!(printed.contains(r#""key":"k1""#), "{printed}");
-}
 
 #[test]
 fn documented_configuration_files_pass_the_check() {
@@ -86,11 +55,6 @@ fn systemd_accepts_the_unit_file() {
 fn read(path: &str) -> String {
     let path = checkout::root().join(path);
     fs::read_to_string(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
-}
-
-/// The contents of all fenced blocks of one language, as one text.
-fn blocks(page: &str, language: &str) -> String {
-    fenced(page, language).collect()
 }
 
 fn fenced<'a>(page: &'a str, language: &str) -> impl Iterator<Item = &'a str> {

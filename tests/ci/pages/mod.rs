@@ -1,4 +1,5 @@
 //! The examples of the manual, and pages in a browser.
 
 mod examples;
+mod newcomer;
 mod perf_page;

@@ -1,6 +1,7 @@
 //! `klog doctor`, `export`, `apply` and `top` as a user runs them, against klog or Apache Kafka.
 
 pub mod cluster;
+pub mod reader;
 pub mod screen;
 pub mod secured;
 

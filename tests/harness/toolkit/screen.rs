@@ -55,6 +55,14 @@ impl Screen {
         signal::send(&self.child, signal);
     }
 
+    /// Sends SIGHUP, as a closed terminal does, and waits for the end.
+    pub fn hang_up(&mut self) {
+        while self.child.try_wait().is_ok_and(|status| status.is_none()) {
+            self.signal(Signal::HUP);
+            self.read();
+        }
+    }
+
     pub fn resize(&mut self, columns: u16, rows: u16) {
         self.emulator.screen_mut().set_size(rows, columns);
         tcsetwinsize(&self.keyboard, size(columns, rows)).expect("it has a size");
@@ -63,6 +71,11 @@ impl Screen {
     pub fn lines(&self) -> Vec<String> {
         let screen = self.emulator.screen();
         screen.rows(0, screen.size().1).collect()
+    }
+
+    /// The screen as one text, in which a line that the terminal has wrapped is whole.
+    pub fn text(&self) -> String {
+        self.emulator.screen().contents()
     }
 
     /// Waits until the lines of the screen fulfil a condition.
