@@ -34,7 +34,7 @@ use crate::{complete, refusal};
 A link to klog that is named klog-consume runs `klog consume`. The same holds for every command.
 
 Examples:
-  klog serve                               start a broker on 127.0.0.1:9092
+  klog serve                               start a broker on localhost:9092
   klog produce events < /var/log/dpkg.log  write one record per line
   klog consume events -e                   print all records, then stop
   klog help topics create                  explain a command"

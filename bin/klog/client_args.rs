@@ -77,15 +77,10 @@ impl ClientArgs {
     pub fn timeout(&self) -> Duration {
         self.timeout.unwrap_or(Duration::from_secs(30))
     }
-
-    /// Time limit for brokers that refuse connections, if a person waits who gave no `--timeout`.
-    pub fn patience(&self) -> Option<Duration> {
-        patience().filter(|_| self.timeout.is_none())
-    }
 }
 
-/// [`ClientArgs::patience`] of the running command. A person may redirect any stream, but hardly
-/// all three.
+/// Time limit for brokers that refuse connections, if a person waits who gave no `--timeout`. A
+/// person may redirect any stream, but hardly all three.
 pub fn patience() -> Option<Duration> {
     let invocation = invocation::current();
     let has_limit = invocation.is_typed("timeout")

@@ -392,8 +392,7 @@ async fn try_profile(row: &mut Checked, timeout: Duration) -> anyhow::Result<()>
         row.remark.get_or_insert_with(|| "not tried: it names no servers, and needs -b".to_owned());
         return Ok(());
     }
-    let cluster =
-        Admin::new(&connect(config, None).await?).describe_cluster().await.map_err(explain)?;
+    let cluster = Admin::new(&connect(config).await?).describe_cluster().await.map_err(explain)?;
     (row.cluster_id, row.brokers) = (Some(cluster.cluster_id), Some(cluster.brokers.len()));
     Ok(())
 }

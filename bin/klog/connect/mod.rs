@@ -24,14 +24,14 @@ const PATIENCE: Duration = Duration::from_secs(1);
 static BOOTSTRAP: OnceLock<Vec<String>> = OnceLock::new();
 
 /// Connects to the cluster. A long wait is explained on stderr. If all brokers refuse connections,
-/// klog says so at once, and retries: a script may have just started its broker. `patience`, or
-/// else that of the command line, shortens the time that `config` allows.
+/// klog says so at once, and retries: a script may have just started its broker. A person waits
+/// for a shorter time than `config` allows.
 ///
 /// # Errors
 /// If no broker answers in time.
-pub async fn connect(config: ClientConfig, patience: Option<Duration>) -> anyhow::Result<Client> {
+pub async fn connect(config: ClientConfig) -> anyhow::Result<Client> {
     let started = Instant::now();
-    let patience = patience.or_else(client_args::patience);
+    let patience = client_args::patience();
     let within = config.api_timeout;
     let connecting = Client::connect(config.clone());
     tokio::pin!(connecting);

@@ -65,7 +65,7 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
     args.check_topics()?;
     let starting = async {
         let printer = printer(&args, proof(&args, &config), registry).await?;
-        let client = connect::connect(client_config, args.client.patience()).await?;
+        let client = connect::connect(client_config).await?;
         let reader = match &config.group.id {
             Some(group) if args.share => {
                 AnyReader::Queue(Box::new(ShareReader::start(&args, &client, group).await?))

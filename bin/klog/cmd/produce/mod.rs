@@ -60,7 +60,7 @@ async fn produce(args: &Args, shown: bool) -> anyhow::Result<()> {
     let sources = Source::all(&args.files)?;
     let (bytes, property) = config.record_limit();
     let prepare = async {
-        let client = connect::connect(client, args.client.patience()).await?;
+        let client = connect::connect(client).await?;
         let encoders =
             encode::encoders(&args.schemas, args.topic.as_str(), registry.as_ref()).await?;
         let parser = RecordParser::new(args, encoders, registry);

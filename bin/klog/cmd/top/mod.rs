@@ -108,7 +108,7 @@ async fn sampler(args: &Args) -> anyhow::Result<Sampler> {
     let (config, ()) = properties.configs(Role::Admin, within, |_| Ok(()))?;
     // Each sample tries a dead broker again, and would wait for the backoff first.
     let config = ClientConfig { reconnect_backoff_max: config.reconnect_backoff, ..config };
-    let client = connect::connect(config.clone(), None).await?;
+    let client = connect::connect(config.clone()).await?;
     let searching = Client::connect(config.clone()).await.map_err(connect::explain)?;
     let patient = Client::connect(config).await.map_err(connect::explain)?;
     Ok(Sampler {

@@ -95,7 +95,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
     let (config, ()) = properties.configs(Role::Admin, client.timeout(), |_| Ok(()))?;
     args.bucket.inherit_tunnel(properties.entries);
     let catalog = args.bucket.catalog(&args.from).await?;
-    let admin = Admin::new(&connect(config, client.patience()).await?);
+    let admin = Admin::new(&connect(config).await?);
     let target = admin.describe_cluster().await.map_err(explain)?;
     let live = admin.list_topics().await.map_err(explain)?;
     let names: HashMap<_, _> =

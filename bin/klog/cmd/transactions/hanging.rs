@@ -10,6 +10,7 @@ use crate::admin_args::{Common, admin};
 use crate::cluster::{self, Partition};
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::hints::ClusterOptions;
 use crate::output::{ListFormat, Row, Rows, message, or_dash};
 use crate::{hidden, values};
 
@@ -85,6 +86,7 @@ impl Row for HangingTransaction {
 }
 
 fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
+    let cluster = ClusterOptions::current();
     let (topic, partition, producer) = (&open.topic, open.partition, &open.producer);
     let id = producer.producer_id;
     HangingTransaction {
@@ -97,7 +99,8 @@ fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
         last_timestamp: producer.last_timestamp,
         idle_ms: u64::try_from(open.idle_for(now).as_millis()).unwrap_or(u64::MAX),
         abort: format!(
-            "klog transactions abort --topic {topic} --partition {partition} --producer-id {id}"
+            "klog transactions abort --topic {topic} --partition {partition} --producer-id {id}{}{}",
+            cluster.servers, cluster.properties
         ),
     }
 }
