@@ -196,7 +196,9 @@ fn aborted_and_deleted_records_are_skipped() {
     };
     in_transaction(&format!("{}broken\n", "{\"value\":\"aborted\"}\n".repeat(2000))).failure();
     in_transaction("{\"value\":\"10\"}\n").success();
-    assert_eq!(klog(&server, "consume t -g g --share -e"), numbers(8..11));
+    let rest = User::at(&server.address).run("consume t -g g --share -e");
+    rest.has(1, &["has lost up to 6 records"]);
+    assert_eq!(rest.stdout, numbers(8..11));
 }
 
 #[test]

@@ -149,9 +149,11 @@ fn try_seed(mut chance: StdRng) {
         workers.iter_mut().for_each(|worker| trial.disturb(worker));
         workers.into_iter().for_each(|worker| trial.finish(worker));
     }
+    // Only a success lets a worker reject the records whose jobs have failed.
+    trial.user.feed("produce t", "accept\n").ok();
     let last = trial.start(None);
     trial.finish(last);
-    assert_eq!(trial.user.run("groups describe g --format json").json()[0]["committed"], JOBS);
+    assert_eq!(trial.user.run("groups describe g --format json").json()[0]["committed"], JOBS + 1);
 
     broker.stop();
     let (journal, reported) = (trial.read("journal"), given_up(&broker.log()));

@@ -51,19 +51,66 @@ fn metric(address: &str, name: &str) -> f64 {
 fn command_that_cannot_work_rejects_nothing() {
     let (user, _broker) = queue(20, &[]);
     assert_fails(work(&user, "sh no-such-script.sh"), &["does not exist", "0 rejected"]);
-    assert_fails(work(&user, "ls --no-such-option"), &["without reading stdin", "0 rejected"]);
     let full = worker(&user, "cat").stdout(File::create("/dev/full").unwrap()).output().unwrap();
     assert!(!full.status.success() && String::from_utf8_lossy(&full.stderr).contains("no space"));
     assert_eq!(rest(&user), numbers(0..20));
 }
 
 #[test]
-fn verdicts_count_with_and_without_reading_the_value() {
-    let (user, _broker) = queue(12, &[]);
-    assert_fails(work(&user, "cat; exit 1"), &["12 rejected"]);
-    user.feed("produce t", numbers(12..26)).ok();
-    let ended = work(&user, "[ $KLOG_OFFSET = 13 ]");
-    assert!(ended.ok && ended.stderr.contains("1 accepted, 13 rejected"), "{ended:?}");
+fn broken_command_consumes_no_job_of_a_short_queue() {
+    let (user, _broker) = queue(2, &[]);
+    user.run("groups configs g -c share.delivery.count.limit=2").ok();
+    // More runs than a record has attempts, with and without an end.
+    for (options, script) in [("-n 1", "exit 1"), ("", "cat; exit 2"), ("-e", "kill -KILL $$")] {
+        let mut worker = user.command(&format!("{MEMBER} {options}"));
+        let ended = run(worker.args(["--exec", script]), b"", PATIENCE);
+        assert_fails(ended, &["may be broken", "0 rejected", "0 given up"]);
+    }
+    assert_eq!(rest(&user), numbers(0..2));
+}
+
+#[test]
+fn command_that_breaks_in_a_service_consumes_no_job() {
+    let (user, _broker) = queue(120, &[]);
+    let mut service = user.command(MEMBER);
+    let ended = run(service.args(["--exec", "[ $(cat) = 0 ]"]), b"", PATIENCE);
+    assert_fails(ended, &["1 accepted, 0 rejected", "100 jobs failed"]);
+    assert_eq!(rest(&user), numbers(1..120));
+}
+
+#[test]
+fn success_confirms_rejections_which_fail_the_worker() {
+    let (user, _broker) = queue(4, &[]);
+    assert_fails(work(&user, "[ $(cat) = 1 ]"), &["1 accepted, 3 rejected", "dropped 3 records"]);
+    assert_eq!(rest(&user), "");
+}
+
+#[test]
+fn bad_job_blocks_no_worker_that_takes_one_record() {
+    let (user, _broker) = queue(3, &[]);
+    let mut worker = user.command(&format!("{MEMBER} -n 1"));
+    let ended = run(worker.args(["--exec", "[ $(cat) != 0 ]"]), b"", PATIENCE);
+    assert_fails(ended, &["1 accepted, 1 rejected"]);
+    assert_eq!(rest(&user), "2\n");
+}
+
+#[test]
+fn exit_code_65_rejects_without_a_success() {
+    let (user, _broker) = queue(1, &[]);
+    assert_fails(work(&user, "exit 65"), &["0 accepted, 1 rejected"]);
+    assert_eq!(rest(&user), "");
+}
+
+#[test]
+fn worker_with_an_end_stops_waiting_for_a_dead_broker() {
+    let ((user, mut broker), home) = (queue(1, &[]), tempfile::tempdir().unwrap());
+    let mut worker =
+        worker(&user.with("--timeout 3s"), "echo; until [ -e go ]; do sleep 0.05; done");
+    let worker = Running::start(worker.current_dir(&home), b"");
+    worker.wait_for_lines(1, PATIENCE);
+    broker.kill();
+    fs::write(home.path().join("go"), "").unwrap();
+    assert_fails(worker.finish(PATIENCE), &["0 accepted"]);
 }
 
 #[test]

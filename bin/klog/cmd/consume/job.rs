@@ -1,22 +1,16 @@
 //! Runs the command of `--exec` for one record, in a process group that never outlives klog.
 
 use std::ffi::OsStr;
-use std::io::PipeReader;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::{ExitStatus, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use bytes::Bytes;
 use klog_client::ShareRecord;
-use rustix::io::ioctl_fionread;
 use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
 use tokio::io::AsyncWriteExt as _;
-use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -31,6 +25,8 @@ const ENVIRONMENT_BYTES: usize = 64 << 10;
 /// These report a missing script with an exit code that a script may have too.
 const INTERPRETERS: [&str; 9] =
     ["sh", "bash", "dash", "zsh", "python", "perl", "ruby", "node", "php"];
+/// `EX_DATAERR`.
+const BAD_RECORD: i32 = 65;
 /// `EX_TEMPFAIL`.
 const TRY_AGAIN: i32 = 75;
 
@@ -39,9 +35,9 @@ const TRY_AGAIN: i32 = 75;
 pub enum Ending {
     Succeeded,
     TriesAgain,
+    Rejects(ExitStatus),
+    /// The record is bad, or the command is broken.
     Failed(ExitStatus),
-    /// Failed without reading a byte of the value, as a command does that cannot start.
-    FailedUnread(ExitStatus),
     /// By this signal.
     Killed(i32),
     TimedOut,
@@ -56,6 +52,7 @@ impl Ending {
         match status.code() {
             Some(0) => Ending::Succeeded,
             Some(TRY_AGAIN) => Ending::TriesAgain,
+            Some(BAD_RECORD) => Ending::Rejects(status),
             Some(126 | 127) => Ending::NotRun(status),
             // A shell reports the signal that has ended its child so.
             Some(code @ 129..=192) => Ending::Killed(code - 128),
@@ -70,34 +67,6 @@ pub struct Job {
     guard: Child,
     group: Pid,
     shell: Child,
-    /// `None` for an empty value.
-    input: Option<JobInput>,
-}
-
-/// The pipe with the value.
-struct JobInput {
-    reader: PipeReader,
-    written: Arc<AtomicU64>,
-}
-
-impl JobInput {
-    fn feed(mut value: Bytes) -> std::io::Result<JobInput> {
-        let (reader, writer) = std::io::pipe()?;
-        let mut writer = pipe::Sender::from_owned_fd(writer.into())?;
-        let input = JobInput { reader, written: Arc::default() };
-        let written = input.written.clone();
-        tokio::spawn(async move {
-            // The command need not read its input.
-            while let Ok(bytes @ 1..) = writer.write_buf(&mut value).await {
-                written.fetch_add(bytes as u64, SeqCst);
-            }
-        });
-        Ok(input)
-    }
-
-    fn is_unread(&self) -> bool {
-        ioctl_fionread(&self.reader).is_ok_and(|unread| unread >= self.written.load(SeqCst))
-    }
 }
 
 impl Job {
@@ -123,16 +92,16 @@ impl Job {
         let guard = guard.process_group(0).spawn().context("cannot start sh")?;
         let group = guard.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
         let group = group.context("sh has ended at once")?;
-        let value = held.record.value.clone().unwrap_or_default();
-        let input = JobInput::feed(value.clone()).context("cannot create a pipe")?;
         let mut shell = Command::new("sh");
-        shell
-            .args(["-c", command])
-            .stdin(input.reader.try_clone().context("cannot create a pipe")?)
-            .process_group(group.as_raw_nonzero().get());
+        shell.args(["-c", command]).stdin(Stdio::piped());
         describe(&mut shell, held);
-        let shell = shell.spawn().context("cannot start sh")?;
-        Ok(Job { guard, group, shell, input: (!value.is_empty()).then_some(input) })
+        shell.process_group(group.as_raw_nonzero().get());
+        let mut shell = shell.spawn().context("cannot start sh")?;
+        let mut stdin = shell.stdin.take().context("sh has no stdin")?;
+        let value = held.record.value.clone().unwrap_or_default();
+        // The command need not read its input.
+        tokio::spawn(async move { stdin.write_all(&value).await });
+        Ok(Job { guard, group, shell })
     }
 
     /// Waits for the job. Ends it after `limit`, or soon after `stop`.
@@ -141,11 +110,7 @@ impl Job {
             biased;
             Ok(status) = self.shell.wait() => {
                 self.dismiss_guard().await;
-                let is_unread = self.input.as_ref().is_some_and(JobInput::is_unread);
-                return match Ending::of(status) {
-                    Ending::Failed(status) if is_unread => Ending::FailedUnread(status),
-                    ending => ending,
-                };
+                return Ending::of(status);
             }
             () = sleep(limit.unwrap_or_default()), if limit.is_some() => Ending::TimedOut,
             () = async { stop.cancelled().await; sleep(GRACE).await } => Ending::Stopped,

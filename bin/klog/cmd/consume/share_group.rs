@@ -113,12 +113,9 @@ impl ShareGroup {
     /// Whether the group has finished all records of the topics.
     ///
     /// # Errors
-    /// If a topic was deleted, or the coordinator refuses.
+    /// If a topic was deleted, or the coordinator refuses or does not answer within `--timeout`.
     pub async fn is_done(&self) -> anyhow::Result<bool> {
-        let offsets = match self.admin.list_share_offsets(&self.id).await {
-            Err(error) if error.retriable() => return Ok(false),
-            listed => listed.map_err(explain)?,
-        };
+        let offsets = self.admin.list_share_offsets(&self.id).await.map_err(explain)?;
         for topic in &self.topics {
             let own = Vec::from_iter(offsets.iter().filter(|((name, _), _)| name == topic));
             if own.iter().any(|(_, offset)| offset.lag != Some(0)) {

@@ -13,6 +13,7 @@ use super::args::Args;
 use super::share_group::{ShareGroup, refused};
 use crate::connect::explain;
 use crate::exit::advise;
+use crate::omissions;
 use crate::output::{count, note};
 
 /// klog looks for signals and for the end of the queue this often.
@@ -27,10 +28,9 @@ pub struct ShareMember {
     consumer: ShareConsumer,
     /// The records that -n still allows.
     pub left: u64,
-    stops_when_done: bool,
+    pub stops_when_done: bool,
     /// The records without an acknowledgement.
     held: VecDeque<ShareRecord>,
-    has_begun: bool,
     renewed: Instant,
     idle_since: Option<Instant>,
     tally: Tally,
@@ -42,7 +42,7 @@ struct Tally {
     rejected: u64,
     released: u64,
     given_up: u64,
-    /// Deleted while this member worked.
+    /// Deleted before the group had finished them.
     lost: u64,
 }
 
@@ -57,7 +57,6 @@ impl ShareMember {
             left: args.max_messages.unwrap_or(u64::MAX),
             stops_when_done: args.end,
             held: VecDeque::new(),
-            has_begun: false,
             renewed: Instant::now(),
             idle_since: None,
             tally: Tally::default(),
@@ -79,16 +78,14 @@ impl ShareMember {
         if let lost @ 1.. = self.consumer.take_lost() {
             let (id, records) = (&self.group.id, count(lost, "record"));
             tracing::warn!("group {id} has lost up to {records} to retention or a trim");
-            if self.has_begun {
-                self.tally.lost = self.tally.lost.saturating_add(lost);
-            }
+            self.tally.lost = self.tally.lost.saturating_add(lost);
         }
         if self.held.is_empty() {
             self.renewed = Instant::now();
         }
         self.held.extend(records.iter().cloned());
         if !self.held.is_empty() {
-            (self.has_begun, self.idle_since) = (true, None);
+            self.idle_since = None;
         } else if self.stops_when_done && self.is_done().await? {
             return Ok(None);
         }
@@ -129,6 +126,11 @@ impl ShareMember {
         }
     }
 
+    /// Whether the group gives this record up if it is released.
+    pub fn is_last_attempt(&self, record: &ShareRecord) -> bool {
+        is_last_attempt(&self.group, record)
+    }
+
     /// Renews the locks of all held records, once a third of their time has passed.
     pub async fn keep_locks(&mut self) {
         if self.renewed.elapsed() >= self.consumer.lock_duration().unwrap_or(POLL) / 3 {
@@ -149,10 +151,10 @@ impl ShareMember {
         committed.is_ok()
     }
 
-    /// Gives the held records back, and leaves the group.
+    /// Gives the held records back, and leaves the group. Dropped records are omissions.
     ///
     /// # Errors
-    /// If records were dropped, or remain unfinished despite their verdict.
+    /// If records remain unfinished despite their verdict.
     pub async fn leave(self, prints_tally: bool) -> anyhow::Result<()> {
         let ShareMember { group, consumer, held, mut tally, .. } = self;
         let closed = consumer.give_back().await;
@@ -165,33 +167,41 @@ impl ShareMember {
                 "{accepted} accepted, {rejected} rejected, {released} released, {given_up} given up"
             ));
         }
-        closed.map_err(explain)?;
         if lost > 0 {
             let error = anyhow!("the group has lost up to {}", count(lost, "record"));
-            return Err(advise(error, "add workers, or lengthen the topic's retention"));
+            omissions::add(advise(error, "add workers, or lengthen the topic's retention"));
         }
-        let error = match (accepted, rejected, given_up) {
-            (_, 0, 0) => return Ok(()),
-            _ if group.has_dead_letters() => return group.check_dead_letters().await,
-            (_, _, 1..) => anyhow!("the group has given up {}", count(given_up, "record")),
-            (0, ..) => anyhow!("the command has rejected every record"),
-            _ => return Ok(()),
-        };
-        let hint = "errors.deadletterqueue.topic.name keeps such records; `klog groups reset` reads them again";
-        Err(advise(error, hint))
+        let dropped = rejected + given_up;
+        if dropped > 0 && !group.has_dead_letters() {
+            let error = anyhow!(
+                "the group has dropped {}: {rejected} rejected, {given_up} given up",
+                count(dropped, "record")
+            );
+            let hint = "errors.deadletterqueue.topic.name keeps such records; `klog groups reset` reads them again";
+            omissions::add(advise(error, hint));
+        }
+        closed.map_err(explain)?;
+        if dropped > 0 && group.has_dead_letters() {
+            group.check_dead_letters().await?;
+        }
+        Ok(())
     }
 }
 
 impl Tally {
     fn release(&mut self, group: &ShareGroup, record: &ShareRecord, counts: bool) {
-        let limit = group.configs.as_ref().and_then(QueueConfigs::delivery_limit);
-        if counts && record.deliveries >= limit.unwrap_or(DELIVERY_LIMIT) {
+        if counts && is_last_attempt(group, record) {
             tracing::warn!("{} is given up after {} attempts", place(record), record.deliveries);
             self.given_up += 1;
         } else {
             self.released += 1;
         }
     }
+}
+
+fn is_last_attempt(group: &ShareGroup, record: &ShareRecord) -> bool {
+    let limit = group.configs.as_ref().and_then(QueueConfigs::delivery_limit);
+    record.deliveries >= limit.unwrap_or(DELIVERY_LIMIT)
 }
 
 pub fn place(ShareRecord { record, .. }: &ShareRecord) -> String {

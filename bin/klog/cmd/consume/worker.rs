@@ -1,8 +1,11 @@
 //! Runs a job for each record of a queue, and tells a job's verdict from a fault of the command.
+//!
+//! A broken command fails just like one that refuses a record, before or after it has read the
+//! value. Only a success tells them apart. So the worker holds each record that a failure would
+//! drop, until a job succeeds; otherwise it gives the record back.
 
 use std::collections::VecDeque;
-use std::process::ExitStatus;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use futures_util::StreamExt as _;
@@ -15,28 +18,38 @@ use super::job::{Ending, Job, missing_script};
 use super::outlet;
 use super::share_member::{POLL, ShareMember, place};
 use crate::exit::{Ended, advise};
+use crate::output::count;
 use crate::signals::Signals;
 
 /// klog looks for signals this often while jobs run.
 const TICK: Duration = Duration::from_millis(100);
 /// A service manager signals a job and klog one after the other.
 const SIGNAL_LAG: Duration = Duration::from_millis(20);
-/// More doubtful failures in a row are the command's fault.
-const MAX_DOUBTS: usize = 10;
+/// The worker stops after so many failures in a row. Each one keeps a record locked.
+const MAX_FAILURES: usize = 100;
+/// The wait for a job that could prove the command. It also keeps the restarts of a service below
+/// systemd's limit, five in ten seconds.
+const PROOF_WAIT: Duration = Duration::from_secs(3);
 
 pub struct Worker {
     command: String,
     jobs: usize,
     limit: Option<Duration>,
-    /// Whether a job has shown that the command can start.
-    has_verdict: bool,
-    /// The doubtful failures since the last verdict.
-    doubts: usize,
-    /// Rejections that wait until the command has proved itself, or the queue is empty.
-    deferred: Vec<(ShareRecord, ExitStatus)>,
+    has_succeeded: bool,
+    /// The failures since the last success.
+    failures: usize,
+    doubts: Vec<Doubt>,
+    last_doubt_at: Instant,
     /// The error for the first record whose program is missing. Such records stay held, so that the
     /// worker reaches those after them.
     not_run: Option<anyhow::Error>,
+}
+
+/// A held record whose job has failed, and its outcome if the command works.
+struct Doubt {
+    record: ShareRecord,
+    outcome: Acknowledgement,
+    cause: String,
 }
 
 impl Worker {
@@ -46,9 +59,10 @@ impl Worker {
             command: args.exec.clone()?,
             jobs: args.jobs.unwrap_or(1).into(),
             limit: args.exec_timeout,
-            has_verdict: false,
-            doubts: 0,
-            deferred: Vec::new(),
+            has_succeeded: false,
+            failures: 0,
+            doubts: Vec::new(),
+            last_doubt_at: Instant::now(),
             not_run: None,
         })
     }
@@ -87,10 +101,10 @@ impl Worker {
                     Err(error) => ended = Some(Err(error)),
                 }
             }
+            member.keep_locks().await;
             if running.is_empty() {
                 if ended.is_none() && waiting.is_empty() {
-                    self.reject_deferred(member).await;
-                    ended = self.not_run.take().map(Err).or((member.left == 0).then_some(Ok(())));
+                    ended = self.on_idle(member).await;
                 }
                 match ended {
                     Some(ended) => return ended,
@@ -102,8 +116,26 @@ impl Worker {
             {
                 ended = Some(Err(error));
             }
-            member.keep_locks().await;
         }
+    }
+
+    /// Decides whether the worker ends, now that it has no job.
+    async fn on_idle(&mut self, member: &mut ShareMember) -> Option<anyhow::Result<()>> {
+        if self.has_succeeded && (member.stops_when_done || member.left == 0) {
+            self.settle_doubts(member).await;
+        }
+        if let Some(error) = self.not_run.take() {
+            return Some(Err(error));
+        }
+        if self.has_succeeded || self.doubts.is_empty() {
+            return (member.left == 0).then_some(Ok(()));
+        }
+        // Otherwise each run with -n would take only the same bad records.
+        if member.left == 0 {
+            member.left = 1;
+            return None;
+        }
+        (self.last_doubt_at.elapsed() >= PROOF_WAIT).then(|| Err(self.broken_command()))
     }
 
     /// Acknowledges the record of a job. It stays held if the job's end says nothing about it.
@@ -114,13 +146,19 @@ impl Worker {
         ending: Ending,
         signals: &Signals,
     ) -> anyhow::Result<()> {
-        if matches!(ending, Ending::Failed(_) | Ending::FailedUnread(_) | Ending::Killed(_)) {
+        if matches!(ending, Ending::Failed(_) | Ending::Killed(_)) {
             tokio::time::sleep(SIGNAL_LAG).await;
         }
         let place = place(&record);
         let stays = |error| advise(error, format!("{place} stays in the queue"));
-        let outcome = match ending {
-            Ending::Succeeded => Acknowledgement::Accept,
+        let (outcome, cause) = match ending {
+            Ending::Succeeded => {
+                member.settle(&record, Acknowledgement::Accept).await;
+                self.has_succeeded = true;
+                self.failures = 0;
+                self.settle_doubts(member).await;
+                return Ok(());
+            }
             Ending::Stopped => return Ok(()),
             _ if signals.received().is_some() || outlet::is_closed() => return Ok(()),
             _ if outlet::is_full() => {
@@ -131,57 +169,65 @@ impl Worker {
             }
             Ending::NotRun(status) => {
                 let error = stays(anyhow!("the shell cannot run the command of --exec ({status})"));
-                self.doubts += 1;
-                if self.doubts > MAX_DOUBTS || !member.group.takes_records_back().await {
+                self.failures += 1;
+                if self.failures >= MAX_FAILURES || !member.group.takes_records_back().await {
                     return Err(self.not_run.take().unwrap_or(error));
                 }
                 tracing::warn!("holding {place}: the shell cannot run its job ({status})");
                 self.not_run.get_or_insert(error);
                 return Ok(());
             }
-            Ending::FailedUnread(status)
-                if !self.has_verdict && !member.group.has_dead_letters() =>
-            {
-                return self.defer(record, status);
+            Ending::TriesAgain => {
+                member.settle(&record, Acknowledgement::Release).await;
+                return Ok(());
             }
-            Ending::TriesAgain => Acknowledgement::Release,
+            Ending::Rejects(status) => {
+                settle(member, &record, Acknowledgement::Reject, &status.to_string()).await;
+                return Ok(());
+            }
             Ending::Killed(signal) => {
-                tracing::warn!("released {place}: signal {signal} has ended its job");
-                Acknowledgement::Release
+                (Acknowledgement::Release, format!("signal {signal} has ended its job"))
             }
             Ending::TimedOut => {
-                tracing::warn!("released {place}: its job has exceeded --exec-timeout");
-                Acknowledgement::Release
+                (Acknowledgement::Release, "its job has exceeded --exec-timeout".to_owned())
             }
-            Ending::Failed(status) | Ending::FailedUnread(status) => {
-                tracing::warn!("rejected {place}: {status}");
-                Acknowledgement::Reject
-            }
+            Ending::Failed(status) => (Acknowledgement::Reject, status.to_string()),
         };
-        member.settle(&record, outcome).await;
-        if outcome != Acknowledgement::Release {
-            (self.has_verdict, self.doubts) = (true, 0);
-            self.reject_deferred(member).await;
-        }
-        Ok(())
-    }
-
-    fn defer(&mut self, record: ShareRecord, status: ExitStatus) -> anyhow::Result<()> {
-        self.deferred.push((record, status));
-        self.doubts += 1;
-        if self.doubts <= MAX_DOUBTS {
+        let ends_record = outcome == Acknowledgement::Reject || member.is_last_attempt(&record);
+        if !ends_record || member.group.has_dead_letters() {
+            settle(member, &record, outcome, &cause).await;
             return Ok(());
         }
-        let error =
-            anyhow!("the first {} jobs have failed without reading stdin ({status})", self.doubts);
-        let hint = "the records that were not logged as rejected stay in the queue; to reject so many, the command must read stdin, or the group needs a dead-letter topic";
-        Err(advise(error, hint))
+        tracing::warn!("holding {place} until a job succeeds: {cause}");
+        self.doubts.push(Doubt { record, outcome, cause });
+        self.last_doubt_at = Instant::now();
+        self.failures += 1;
+        if self.failures < MAX_FAILURES { Ok(()) } else { Err(self.broken_command()) }
     }
 
-    async fn reject_deferred(&mut self, member: &mut ShareMember) {
-        for (record, status) in std::mem::take(&mut self.deferred) {
-            tracing::warn!("rejected {}: {status}", place(&record));
-            member.settle(&record, Acknowledgement::Reject).await;
+    async fn settle_doubts(&mut self, member: &mut ShareMember) {
+        for Doubt { record, outcome, cause } in std::mem::take(&mut self.doubts) {
+            settle(member, &record, outcome, &cause).await;
         }
     }
+
+    fn broken_command(&self) -> anyhow::Error {
+        let jobs = count(self.doubts.len(), "job");
+        let error = anyhow!(
+            "the command of --exec may be broken: {jobs} failed, and no later one succeeded"
+        );
+        let hint = "the records stay in the queue; to reject a bad record at once, exit with 65, or give the group a dead-letter topic";
+        advise(error, hint)
+    }
+}
+
+async fn settle(
+    member: &mut ShareMember,
+    record: &ShareRecord,
+    outcome: Acknowledgement,
+    cause: &str,
+) {
+    let verb = if outcome == Acknowledgement::Reject { "rejected" } else { "released" };
+    tracing::warn!("{verb} {}: {cause}", place(record));
+    member.settle(record, outcome).await;
 }
