@@ -155,12 +155,19 @@ impl Cluster {
         // The ends come last, so that no group has passed them.
         let ends = offsets::offsets(admin, &survey, Edge::End).await;
         note_hidden(&survey, &configs, gaps);
-        if let Ok(false) = sees_all {
-            let right = Obstacle::Right { operation: "describe", resource: "topic:*" };
-            gaps.insert("all topics", right);
+        let right = Obstacle::Right { operation: "describe", resource: "topic:*" };
+        match sees_all {
+            Ok(true) => {}
+            Ok(false) => drop(gaps.insert("all topics", right)),
+            Err(error) => drop(gaps.insert("all topics", right.or_failure(&error))),
         }
         if let Some(id) = unlisted.first() {
-            gaps.insert("all groups", Obstacle::Failure(format!("node {id} did not list its own")));
+            // The survey keeps no causes.
+            let obstacle = match admin.list_groups(&[], &[]).await {
+                Err(error) if error.withheld().is_some() => DESCRIBE_CLUSTER.or_failure(&error),
+                _ => Obstacle::Failure(format!("node {id} did not list its own")),
+            };
+            gaps.insert("all groups", obstacle);
         }
         if let Some(error) = groups.iter().find_map(|group| group.progress.as_ref().err()) {
             let right = Obstacle::Right { operation: "describe", resource: "group:*" };
@@ -169,7 +176,11 @@ impl Cluster {
         let acls = acls.inspect_err(|e| drop(gaps.insert("ACLs", DESCRIBE_CLUSTER.or_failure(e))));
         let acls = acls.ok().flatten().unwrap_or_default();
         // Both need the same right, and Apache Kafka does not answer a user who lacks it.
-        let users = if acls.is_empty() { None } else { admin.list_users().await.ok() };
+        let users = if acls.is_empty() { None } else { Some(admin.list_users().await) };
+        if let Some(Err(error)) = &users {
+            gaps.insert("the users in ACLs", DESCRIBE_CLUSTER.or_failure(error));
+        }
+        let users = users.and_then(Result::ok);
         let mut cluster = Cluster {
             nodes: nodes::nodes(&survey),
             survey,

@@ -5,18 +5,20 @@ use std::io::Write as _;
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use clap::builder::styling::{AnsiColor, Style};
 use klog_base::{printable, quoted};
 use klog_client::Role;
-use klog_doctor::{Facts, Finding, Severity, Wording};
+use klog_doctor::{Facts, Finding, Obstacle, Severity, Wording};
 use klog_survey::PATIENCE;
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::admin_args::{self, Common};
 use crate::client_args::{ClientArgs, names_servers};
 use crate::connect::Properties;
+use crate::exit::advise;
 use crate::logging::{LogArgs, wants_progress};
+use crate::omissions;
 use crate::output::{ListFormat, Row, Rows, Stdout, count, local_time, note};
 use crate::security::protocol_hint;
 use crate::survey::with_spinner;
@@ -30,22 +32,28 @@ const WIDTH: usize = 80;
 /// Each finding has a severity, a cause and a command. klog changes nothing. A check that needs a
 /// missing permission becomes a note. Each answer may take 5s, unless --timeout sets another limit.
 #[derive(clap::Args, Debug)]
-#[command(after_long_help = "The exit code is 1 after a finding of severity error.
+#[command(after_long_help = "The exit code is 1 after an error, or if a check could not run.
 JSON has a line per finding: {\"severity\",\"check\",\"problem\",\"cause\",\"command\"}.
 
 Examples:
   klog doctor
+  klog doctor --strict --quiet
   klog doctor -b node1:9092,node2:9092,node3:9092 --format json
   klog doctor --profile production --bundle cluster.json")]
 pub struct Args {
     /// Also save the findings and the facts behind them as JSON, without secrets
     #[arg(long, value_name = "FILE")]
     bundle: Option<PathBuf>,
+    /// Exit with 1 after a warning too
+    #[arg(long)]
+    strict: bool,
     #[command(flatten)]
     common: Common,
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+    // The exit code is the verdict, also behind `head`.
+    Stdout::outlive_reader();
     admin_args::run(log, examine(args, wants_progress(log)))
 }
 
@@ -57,6 +65,7 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let facts = with_spinner(shows_progress, "examining the cluster", Facts::gather(config)).await;
 
     let findings = klog_doctor::examine(&facts, wording(client));
+    let is_complete = omit_gaps(&facts);
     print(&findings, args.common.format)?;
     if let Some(path) = &args.bundle {
         save(path, &klog_doctor::bundle(&facts, &findings))?;
@@ -67,16 +76,29 @@ async fn examine(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
     let summary = format!("found {} and {}", count(errors, "error"), count(warnings, "warning"));
     match &facts.cluster {
-        _ if errors > 0 => anyhow::bail!(summary),
-        Some(cluster) if warnings == 0 => note(format!(
+        _ if errors > 0 || args.strict && warnings > 0 => anyhow::bail!(summary),
+        Some(cluster) if warnings == 0 && is_complete => note(format!(
             "found no problem in {}, {} and {}",
             count(cluster.nodes.len(), "node"),
             count(cluster.survey.topics.len(), "topic"),
             count(cluster.groups.len(), "group"),
         )),
-        _ => note(summary),
+        _ if is_complete => note(summary),
+        _ => note(format!("{summary} in the checks that could run")),
     }
     Ok(())
+}
+
+/// Lists the checks that could not run as an omission. Returns true if there are none. A cluster
+/// without the API for a subject has nothing to check there.
+fn omit_gaps(facts: &Facts) -> bool {
+    let missing = facts.gaps.iter().filter(|(_, obstacle)| !matches!(obstacle, Obstacle::Absent));
+    let subjects = Vec::from_iter(missing.map(|(subject, _)| *subject));
+    if !subjects.is_empty() {
+        let error = anyhow!("cannot check {}", subjects.join("; "));
+        omissions::add(advise(error, "each note has the cause and a command"));
+    }
+    subjects.is_empty()
 }
 
 /// The findings' commands repeat -X only for the way to the cluster: other values may be passwords.

@@ -1,12 +1,15 @@
 //! `klog export`: prints the file that `klog apply` reads.
 
+use anyhow::anyhow;
 use klog_apply::{Export, Omission, Selection, TopicScope, Unreadable};
 use klog_client::Admin;
 
 use crate::admin_args;
 use crate::client_args::ClientArgs;
 use crate::connect::explain;
+use crate::exit::advise;
 use crate::logging::{LogArgs, wants_progress};
+use crate::omissions;
 use crate::output::{Stdout, note};
 use crate::survey::with_spinner;
 use crate::values;
@@ -14,7 +17,7 @@ use crate::values;
 /// Print topics, ACLs, quotas and configs as a file for `apply`
 ///
 /// The output is sorted and has no secrets, so it suits version control. It has the configs that
-/// are set, not the defaults. klog lists on stderr what a missing permission hides.
+/// are set, not the defaults. If a missing permission hides a part, klog names it and exits with 1.
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
   klog export > cluster.yaml
@@ -63,19 +66,30 @@ async fn export(args: Args, shows_progress: bool) -> anyhow::Result<()> {
     let reading = Export::read(&admin, &selection);
     let export =
         with_spinner(shows_progress, "reading the cluster", reading).await.map_err(explain)?;
-    export.omissions.iter().for_each(|omission| note(format!("left out {omission}")));
+    for omission in &export.omissions {
+        match omission {
+            Omission::HiddenTopics
+            | Omission::HiddenSection { reason: Unreadable::Denied(_), .. } => {
+                omissions::add(anyhow!("left out {omission}"));
+            }
+            Omission::HiddenSection { reason: Unreadable::Absent, .. }
+            | Omission::Secret { .. } => {
+                note(format!("left out {omission}"));
+            }
+        }
+    }
+    if let Some(TopicScope { text, regex }) = &selection.only {
+        let topics = admin.list_topics().await.map_err(explain)?;
+        if !topics.iter().any(|topic| regex.is_match(&topic.name)) {
+            let error = anyhow!("no topic matches {text}");
+            omissions::add(advise(error, "`klog topics list` shows the topics"));
+        }
+    }
     let text = match args.format {
         Format::Yaml => export.yaml(),
         Format::Json => export.json(),
     };
     let mut out = Stdout::new();
     out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()?;
-    let is_denied =
-        |it: &Omission| matches!(it, Omission::HiddenSection { reason: Unreadable::Denied(_), .. });
-    anyhow::ensure!(
-        !export.omissions.iter().any(is_denied),
-        "the file lacks the parts that this user may not read"
-    );
-    Ok(())
+    out.flush()
 }

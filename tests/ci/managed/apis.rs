@@ -124,7 +124,7 @@ fn commands_show_what_can_be_known_and_no_false_fault() {
                     said.code == 1
                         && has(if is_denied { "AUTHORIZATION" } else { "does not offer" })
                 }
-                false if command == "export" && has("lacks the permission") => {
+                false if ["export", "doctor"].contains(&command) && has("lacks the permission") => {
                     said.code == 1 && said.stdout.contains(shown)
                 }
                 false => said.code <= usual && said.stdout.contains(shown),

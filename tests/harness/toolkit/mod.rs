@@ -77,8 +77,11 @@ impl User {
         let limit = if has_limit { "" } else { "--timeout 60s" };
         let said = self.run(&format!("doctor --format json {limit}"));
         let mut findings = said.json();
-        let has_error = findings.iter().any(|it| it["severity"] == "error");
-        assert_eq!(said.code, i32::from(has_error), "{said:?}");
+        let fails = |it: &Value| {
+            let is_absent = it["cause"].to_string().contains("does not offer");
+            it["severity"] == "error" || it["severity"] == "note" && !is_absent
+        };
+        assert_eq!(said.code, i32::from(findings.iter().any(fails)), "{said:?}");
         findings.retain(|it| it["check"] != "disk-full");
         findings
     }

@@ -15,7 +15,9 @@ mod view;
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
+use anyhow::anyhow;
 use klog_client::{Admin, Client, ClientConfig, Role};
+use klog_survey::partitions::ids;
 
 use self::figures::{Figures, Sampler};
 use self::sheet::Listed;
@@ -23,6 +25,7 @@ use crate::admin_args::{self, Common};
 use crate::connect::{self, Properties};
 use crate::exit::Ended;
 use crate::logging::{self, LogArgs, wants_progress};
+use crate::omissions;
 use crate::output::{ListFormat, Row, Rows, note};
 use crate::signals::Signals;
 use crate::survey::with_spinner;
@@ -133,12 +136,17 @@ async fn once(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
     let format = args.common.format;
     match args.list {
         List::Topics => print(&figures.topics, format, "no topics: `klog topics create` adds one"),
-        List::Groups if figures.groups.is_empty() && !figures.sample.unlisted.is_empty() => {
+        List::Groups if !figures.sample.unlisted.is_empty() => {
             // A sample keeps no causes.
-            match Admin::new(&sampler.client).list_groups(&[], &[]).await {
-                Err(cause) if cause.withheld().is_some() => Err(connect::explain(cause)),
-                _ => print(&figures.groups, format, "no groups on the nodes that answer"),
+            let cause = Admin::new(&sampler.client).list_groups(&[], &[]).await.err();
+            if let Some(cause) =
+                cause.filter(|it| it.withheld().is_some() && figures.groups.is_empty())
+            {
+                return Err(connect::explain(cause));
             }
+            let nodes = ids(&figures.sample.unlisted);
+            omissions::add(anyhow!("the list lacks the groups of node {nodes}"));
+            print(&figures.groups, format, "no groups on the nodes that answer")
         }
         List::Groups => print(&figures.groups, format, "no groups: `klog consume -g` starts one"),
         List::Nodes => print(&figures.nodes, format, "no nodes"),
