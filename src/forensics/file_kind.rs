@@ -87,6 +87,16 @@ impl FileKind {
         }
     }
 
+    /// The base offset of a file with batches; `None` for other files.
+    pub fn base_of_batches(&self) -> Option<i64> {
+        match self {
+            FileKind::Segment { base } => Some(*base),
+            FileKind::MetadataSnapshot { .. } | FileKind::Bootstrap => Some(0),
+            FileKind::Leftover { of, .. } => of.base_of_batches(),
+            _ => None,
+        }
+    }
+
     /// Recognises a file by its name.
     pub fn of(name: &str) -> FileKind {
         for suffix in LEFTOVERS {

@@ -6,15 +6,19 @@ use std::path::{Path, PathBuf};
 
 use super::file_kind::FileKind;
 use super::partition_dir::{PartitionDir, name_of};
+use super::salvage_scan::{SalvageScan, ScanItem};
 use klog_log::StorageError;
-use klog_os::{Disk, Entry};
+use klog_os::{Disk, Entry, OpenMode};
+
+/// A file without an intact batch in so many bytes is no segment.
+const PROBED_BYTES: u64 = 64 << 20;
 
 /// A path and its kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LogPath {
     File {
         path: PathBuf,
-        /// Recognised by name.
+        /// Recognised by name; a segment also by its content.
         kind: FileKind,
     },
     Partition(PartitionDir),
@@ -36,8 +40,7 @@ impl LogPath {
         let entries = match disk.list(path) {
             Ok(entries) => entries,
             Err(error) if error.kind() == std::io::ErrorKind::NotADirectory => {
-                let kind = FileKind::of(&name_of(path));
-                return Ok(LogPath::File { path: path.into(), kind });
+                return Ok(LogPath::File { path: path.into(), kind: kind_of(disk, path)? });
             }
             Err(error) => return Err(StorageError::at("list", path)(error)),
         };
@@ -68,6 +71,27 @@ impl LogPath {
             false => Ok(LogPath::NoLog { path: path.into() }),
         }
     }
+}
+
+/// A file with batches is a segment, whatever its name says.
+fn kind_of(disk: &dyn Disk, path: &Path) -> Result<FileKind, StorageError> {
+    let named = FileKind::of(&name_of(path));
+    if named.base_of_batches().is_some() {
+        return Ok(named);
+    }
+    let file = disk.open(path, OpenMode::Read).map_err(StorageError::at("open", path))?;
+    let size = file.len().map_err(StorageError::at("stat", path))?;
+    let mut scan = SalvageScan::new(&*file, 0, size.min(PROBED_BYTES), 0);
+    while let Some(item) = scan.next().map_err(StorageError::at("read", path))? {
+        if matches!(item, ScanItem::Batch(scanned) if scanned.crc.is_ok()) {
+            return Ok(FileKind::Segment { base: 0 });
+        }
+        // The first batch may be damaged, but then a known name is the better evidence.
+        if named.is_known() {
+            break;
+        }
+    }
+    Ok(named)
 }
 
 fn is_known(entry: &Entry) -> bool {

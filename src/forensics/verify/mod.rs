@@ -33,11 +33,14 @@ pub use text_files::{is_damaged_json, read_text};
 use super::file_kind::FileKind;
 use super::finding::{Finding, Findings};
 use super::log_path::LogPath;
+use super::offset_order::SegmentBounds;
+use super::partition_dir::name_of;
 use super::paths::{parent, partition_from_name, with_name};
-use klog_base::{TopicPartition, in_parallel, repair_command};
+use klog_base::{TopicPartition, in_parallel, quoted, repair_command};
 use klog_log::StorageError;
 use klog_os::{Disk, Os};
 use partition::PartitionCheck;
+use segment::{SegmentJob, check_lone_segment};
 
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
@@ -50,10 +53,9 @@ pub struct Options<'a> {
 
 #[derive(Debug, thiserror::Error)]
 pub enum VerifyError {
-    /// The file name is unknown.
-    #[error("{file} is not a log file: klog recognises files by name", file = .0.display())]
+    #[error("{file} has no intact batch, and not the name of a file that klog can verify", file = .0.display())]
     Unknown(PathBuf),
-    #[error("{folder} contains no partitions and no log files", folder = .0.display())]
+    #[error("{folder} has no partition, and no file with the name of a log file", folder = .0.display())]
     NoLog(PathBuf),
     #[error(transparent)]
     Storage(#[from] StorageError),
@@ -67,9 +69,39 @@ pub fn verify(os: &Os, path: &Path, options: Options<'_>) -> Result<Vec<Finding>
         LogPath::DataDir { .. } => Ok(verify_data_dir(disk, path, options)?),
         LogPath::Partition(_) => Ok(verify_partition(disk, path, options)?),
         LogPath::NoLog { path } => Err(VerifyError::NoLog(path)),
-        LogPath::File { kind: FileKind::Other, .. } => Err(VerifyError::Unknown(path.into())),
-        LogPath::File { kind, .. } => Ok(verify_file(disk, path, &kind, options)?),
+        LogPath::File { kind: FileKind::Other | FileKind::Lock, .. } => {
+            Err(VerifyError::Unknown(path.into()))
+        }
+        LogPath::File { kind, .. } => {
+            let is_leftover = matches!(kind, FileKind::Leftover { .. });
+            if !is_leftover && kind == FileKind::of(&name_of(path)) {
+                return Ok(verify_file(disk, path, &kind, options)?);
+            }
+            let base = kind.base_of_batches().ok_or_else(|| VerifyError::Unknown(path.into()))?;
+            Ok(verify_lone_segment(disk, path, base, options)?)
+        }
     }
+}
+
+/// Verifies a renamed or left-over segment, which the check of its folder does not read.
+fn verify_lone_segment(
+    disk: &dyn Disk,
+    path: &Path,
+    base: i64,
+    options: Options<'_>,
+) -> Result<Vec<Finding>, StorageError> {
+    let job = SegmentJob {
+        disk,
+        folder: &parent(path),
+        bounds: SegmentBounds { base, limit: i64::MAX },
+        sealed: false,
+        epochs: None,
+        deep: options.deep,
+        threads: options.threads,
+        progress: options.progress,
+    };
+    let findings = Findings::new(format!("klog dump-segment --records {}", quoted(path)));
+    Ok(check_lone_segment(job, path, findings)?.findings.into_sorted())
 }
 
 /// Total size of all segments that [`verify`] would read.
@@ -190,6 +222,16 @@ fn verify_data_dir(
         all.extend(found?);
     }
     Ok(all)
+}
+
+/// The findings outside of partitions that only a backup can fix. Empty unless `path` is a data
+/// directory.
+pub fn needing_backup(disk: &dyn Disk, path: &Path) -> Result<Vec<Finding>, StorageError> {
+    let mut findings = Findings::new(repair_command(path));
+    if let LogPath::DataDir { .. } = LogPath::at(disk, path)? {
+        DataDir::load(disk, path)?.verify(disk, &mut findings)?;
+    }
+    Ok(findings.into_sorted().into_iter().filter(Finding::needs_backup).collect())
 }
 
 /// Checks a copy of partition `name`, whose folder may have any name.

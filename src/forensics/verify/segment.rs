@@ -48,6 +48,19 @@ pub fn check_segment(
     pass.run(size, offsets.as_ref(), times.as_ref()).map_err(StorageError::at("read", &path))
 }
 
+/// Checks the batches of a file that is not part of a log, and so has no indexes.
+pub fn check_lone_segment(
+    job: SegmentJob<'_>,
+    path: &Path,
+    findings: Findings,
+) -> Result<SegmentReport, StorageError> {
+    let file = job.disk.open(path, OpenMode::Read).map_err(StorageError::at("open", path))?;
+    let size = file.len().map_err(StorageError::at("stat", path))?;
+    let report = SegmentReport::new(path.into(), job.bounds.base, size, findings);
+    let pass = SegmentCheck { job, file: &file, report, damage: None };
+    pass.run(size, None, None).map_err(StorageError::at("read", path))
+}
+
 /// An index file; `None` if it is missing.
 type OptionalFile = Option<(PathBuf, Arc<dyn DiskFile>)>;
 

@@ -23,7 +23,10 @@ fn read_committed_shows_what_a_consumer_of_it_sees(data: &Path) {
     let all = ["--isolation", "read_uncommitted"];
     assert_eq!(values("tx-0", &[]), ["first", "last"]);
     assert_eq!(values("tx-0", &all), ["first", "never", "last"]);
-    assert_eq!(values("open-0", &[]), [""; 0]);
+    let mut dump = harness::checkout::klog();
+    let open = dump.args(["dump-segment", "--records"]).arg(data.join("open-0")).output();
+    let open = open.expect("klog runs");
+    assert_eq!((open.status.code(), open.stdout.len()), (Some(1), 0));
     assert_eq!(values("open-0", &all), ["open"]);
     let overview = klogs(data, &[]);
     let open: Vec<&Value> = overview.iter().filter(|line| line["kind"] == "transaction").collect();

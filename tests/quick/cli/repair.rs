@@ -144,7 +144,7 @@ fn missing_partition_is_found_by_metadata_and_checkpoint() {
     );
     let is_it = |line: &Value| line["kind"] == "damage" && line["file"] == finding["file"];
     assert!(missed(&[], 1).iter().any(is_it));
-    assert!(!missed(&["--topic", "other"], 0).iter().any(is_it));
+    assert!(!missed(&["--topic", "other"], 1).iter().any(is_it));
     // After a crash, the broker may not have created the partition yet, so a checkpoint must
     // mention it.
     fs::remove_file(data.path().join(".kafka_cleanshutdown")).expect("removed");

@@ -10,9 +10,10 @@ use klog_remote::catalog::FoundTopic;
 use klog_remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
 use serde::Serialize;
 
-use super::{Args, batches, records, stats};
+use super::{Args, batches, records, sources, stats};
 use crate::exit::{Hint as _, usage};
 use crate::logging::{LogArgs, wants_progress};
+use crate::omissions;
 use crate::output::{Progress, Row, Rows, count, local_time, note, or_dash};
 
 const PARALLEL_REQUESTS: usize = 8;
@@ -190,10 +191,9 @@ async fn select(
             wanted.extend(numbers.map(|number| (topic.clone(), number)));
         }
     }
-    if wanted.is_empty() && damage.0.is_empty() {
-        return Err(usage("no partition matches"))
-            .hint("without --topic and -p, klog lists the partitions");
-    }
+    let numbers = Vec::from_iter(wanted.iter().map(|(_, number)| *number));
+    // A damaged catalog may hide the selected topic, and has to be reported too.
+    sources::require_matches(filters, &numbers).unwrap_or_else(omissions::add);
     Ok((wanted, is_one))
 }
 
@@ -324,7 +324,9 @@ async fn verify(
     let (mut rows, problems) = (Rows::new(args.list_format()), damage.0.len());
     damage.0.into_iter().try_for_each(|row| rows.push(row))?;
     rows.finish()?;
-    if problems == 0 {
+    if problems == 0 && verified == 0 {
+        omissions::add(anyhow!("no records were checked: found no segment"));
+    } else if problems == 0 {
         note(format!("no damage found in {}", count(verified, "segment")));
     }
     Damage::finish(problems)

@@ -16,6 +16,7 @@ use super::sources;
 use super::verify::threads;
 use crate::exit::{Hint as _, usage};
 use crate::logging::{LogArgs, wants_progress};
+use crate::omissions;
 use crate::output::{Progress, Row, local_time};
 
 /// Shows all index files at the given paths.
@@ -26,7 +27,11 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     for path in &args.paths {
         let folders = match sources::place(&*os.disk, path)? {
             LogPath::File { path, .. } => {
-                any |= file(&os, &path, &mut listing)?;
+                if file(&os, &path, &mut listing)? {
+                    any = true;
+                } else {
+                    omissions::add(anyhow::anyhow!("skipped {}: not an index", path.display()));
+                }
                 continue;
             }
             LogPath::Partition(folder) => vec![folder],

@@ -24,6 +24,7 @@ use klog_os::Os;
 use file_listing::FileListing;
 
 use crate::logging::{self, LogArgs};
+use crate::omissions;
 use crate::output::Stdout;
 use crate::signals::interruptible;
 
@@ -43,8 +44,16 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
 fn dump(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let mode = &args.mode;
     if let Some(urls) = bucket::urls(args)? {
-        bucket::run(args, log, &urls)
-    } else if mode.verify {
+        return bucket::run(args, log, &urls);
+    }
+    let matched = sources::check_filters(&*args.os().disk, &args.paths, &args.filters);
+    if !(mode.verify || mode.repair || mode.records || mode.index || mode.stats || mode.batches) {
+        // The summary shows whether the selected partition has gone missing.
+        by_kind(args, log)?;
+        return matched;
+    }
+    matched?;
+    if mode.verify {
         verify::run(args, log)
     } else if mode.repair {
         repair::run(args, log)
@@ -54,10 +63,8 @@ fn dump(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         index::run(args, log)
     } else if mode.stats {
         stats::run(args, log)
-    } else if mode.batches {
-        batches::run(args, log)
     } else {
-        by_kind(args, log)
+        batches::run(args, log)
     }
 }
 
@@ -69,7 +76,7 @@ fn by_kind(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let mut with_batches = Vec::new();
     for path in &args.paths {
         match sources::place(&*os.disk, path)? {
-            LogPath::File { path, kind } if sources::base_of(&kind).is_none() => {
+            LogPath::File { path, kind } if kind.base_of_batches().is_none() => {
                 side_files::file(&os, &path, &mut listing)?;
             }
             LogPath::DataDir { path } | LogPath::NoLog { path } => {
@@ -81,6 +88,6 @@ fn by_kind(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     if with_batches.is_empty() {
         return listing.finish();
     }
-    let batches = batches::run(&Args { paths: with_batches, ..args.clone() }, log);
-    listing.finish().and(batches)
+    listing.finish().unwrap_or_else(omissions::add);
+    batches::run(&Args { paths: with_batches, ..args.clone() }, log)
 }

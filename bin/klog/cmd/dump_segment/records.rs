@@ -101,7 +101,7 @@ impl RecordDump<'_> {
             follow::wait(seen > 0);
         }
         if let Some(outcomes) = outcomes.filter(|_| hidden.batches > 0 && !self.printer.is_full()) {
-            warn_about_open_transaction(source, &outcomes, hidden.batches);
+            omit_hidden_batches(source, &outcomes, hidden.batches);
         }
         Ok(())
     }
@@ -273,12 +273,12 @@ fn shown<'a>(record: &'a Record, origin: &RecordOrigin<'a>, append_time: bool) -
 }
 
 /// Explains why the output ends at an open transaction.
-fn warn_about_open_transaction(source: &LogSource, outcomes: &TxnOutcomeReader<'_>, batches: u64) {
+fn omit_hidden_batches(source: &LogSource, outcomes: &TxnOutcomeReader<'_>, batches: u64) {
     let open = outcomes.outcomes().open();
     let Some((producer, offset)) = open.first() else { return };
     let path = source.path.display();
-    tracing::warn!(
+    crate::omissions::add(anyhow::anyhow!(
         "{path}: an open transaction of producer {producer} hides {batches} batches from offset \
          {offset} on; --isolation read_uncommitted shows them"
-    );
+    ));
 }

@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use klog_forensics::Finding;
 use klog_forensics::repair::{Options, RepairError, RepairedPartition, repair_in_place, repair_to};
+use klog_forensics::verify::needing_backup;
 use klog_os::Os;
 use serde::Serialize;
 
@@ -11,6 +13,7 @@ use super::Args;
 use super::verify::{chosen, threads};
 use crate::exit::advise;
 use crate::logging::LogArgs;
+use crate::omissions;
 use crate::output::{ListFormat, Row, Rows, or_dash};
 
 /// What a repair keeps, changes, loses or leaves as it is.
@@ -73,6 +76,10 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
             }
             done => done.with_context(|| format!("cannot repair {}", path.display()))?,
         };
+        done.iter().flat_map(|repaired| &repaired.left).for_each(omit);
+        if args.repair.in_place {
+            needing_backup(&*os.disk, path)?.iter().for_each(omit);
+        }
         for repaired in &done {
             for line in lines(repaired, args) {
                 if line.kind == "kept" && args.list_format() == ListFormat::Table {
@@ -85,6 +92,11 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     }
     progress.finish();
     rows.finish()
+}
+
+fn omit(left: &Finding) {
+    let error = anyhow::anyhow!("cannot repair {}: {}", left.file.display(), left.detail);
+    omissions::add(advise(error, format!("restore it from a backup: {}", left.fix)));
 }
 
 fn hinted(error: RepairError, path: &Path) -> anyhow::Error {

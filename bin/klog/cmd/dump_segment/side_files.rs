@@ -14,7 +14,6 @@ use serde_json::Value;
 
 use super::file_listing::FileListing;
 use super::{index, sources};
-use crate::exit::{Hint as _, usage};
 use crate::output::{Row, local_time};
 
 /// Shows a file by its kind.
@@ -30,11 +29,7 @@ pub fn file(os: &Os, path: &Path, listing: &mut FileListing) -> anyhow::Result<(
         FileKind::PartitionMetadata => topic_id(disk, path, listing),
         FileKind::MetaProperties => properties(disk, path, listing),
         FileKind::QuorumState | FileKind::CleanShutdown => json(disk, path, listing),
-        _ => Err(usage(format!(
-            "{} is not a log file: klog recognises files by name",
-            path.display()
-        )))
-        .hint("if you renamed the file, restore its original name"),
+        _ => Err(sources::unknown_file(path)),
     }
 }
 

@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
+use klog_base::quoted;
 use klog_forensics::{FileKind, LogPath, PartitionDir, Segments, partition_dirs};
 use klog_os::Disk;
 
 use super::args::Filters;
-use crate::exit::{Hint as _, usage};
+use crate::exit::{Hint as _, advise, usage};
+use crate::omissions;
 
 /// The segments of one log.
 #[derive(Clone, Debug)]
@@ -29,10 +31,11 @@ pub fn place(disk: &dyn Disk, path: &Path) -> anyhow::Result<LogPath> {
         found => found.with_context(|| format!("cannot read {}", path.display()))?,
     };
     match found {
-        LogPath::NoLog { path } => {
-            Err(anyhow!("{} contains no partitions and no log files", path.display()))
-                .hint("give a data directory (log.dirs), a partition's directory or a log file")
-        }
+        LogPath::NoLog { path } => Err(anyhow!(
+            "{} has no partition, and no file with the name of a log file",
+            path.display()
+        ))
+        .hint("give a data directory (log.dirs), a partition's directory or a log file"),
         found => Ok(found),
     }
 }
@@ -54,10 +57,70 @@ pub fn log_sources(
         }
     }
     if sources.is_empty() {
-        return Err(usage("no partition matches"))
-            .hint("klog dump-segment DATA-DIRECTORY lists the partitions");
+        return Err(anyhow!("the data directory has no partition"));
+    }
+    for source in &sources {
+        if let Segments::Dir(folder) = &source.segments {
+            omit_renamed_segments(disk, folder)?;
+        }
     }
     Ok(sources)
+}
+
+/// Only a segment's name gives it a place in its log, so the reader of a folder skips other files.
+fn omit_renamed_segments(disk: &dyn Disk, folder: &PartitionDir) -> anyhow::Result<()> {
+    for file in folder.files(disk)?.into_iter().filter(|file| file.kind == FileKind::Other) {
+        let path = folder.path.join(file.name);
+        if let Ok(LogPath::File { kind: FileKind::Segment { .. }, .. }) = LogPath::at(disk, &path) {
+            let error =
+                anyhow!("skipped {}: it has batches, but not a segment's name", path.display());
+            omissions::add(advise(
+                error,
+                format!("`klog dump-segment {}` reads it", quoted(&path)),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Checks `--topic` and `-p` against the partitions at all paths.
+pub fn check_filters(disk: &dyn Disk, paths: &[PathBuf], filters: &Filters) -> anyhow::Result<()> {
+    if filters.topic.is_none() && filters.partition.is_empty() {
+        return Ok(());
+    }
+    let mut found = Vec::new();
+    for path in paths {
+        match place(disk, path)? {
+            LogPath::File { path, .. } => found.push(partition_of_file(&path)),
+            LogPath::Partition(folder) => found.push(folder),
+            LogPath::DataDir { path } | LogPath::NoLog { path } => {
+                found.extend(partition_dirs(disk, &path)?);
+            }
+        }
+    }
+    // A copy without the name of its partition may be the one that the filters mean.
+    if found.iter().any(|folder| folder.partition.is_none()) {
+        return Ok(());
+    }
+    let selected = found.iter().filter(|folder| filters.selects(folder));
+    require_matches(filters, &Vec::from_iter(selected.filter_map(PartitionDir::number)))
+}
+
+/// Fails if the filters have selected no partition, and omits each number of `-p` without one.
+pub fn require_matches(filters: &Filters, selected: &[i32]) -> anyhow::Result<()> {
+    let of_topic = filters.topic.as_ref().map_or(String::new(), |it| format!(" of topic {it}"));
+    let hint = "without --topic and -p, klog lists the partitions of a data directory or a bucket";
+    let missing = filters.partition.iter().filter(|number| !selected.contains(number));
+    let missing = String::from_iter(missing.map(|number| format!(", {number}")));
+    let numbers = missing.trim_start_matches(',');
+    let error = advise(anyhow!("found no partition{numbers}{of_topic}"), hint);
+    if selected.is_empty() {
+        return Err(error);
+    }
+    if !missing.is_empty() {
+        omissions::add(error);
+    }
+    Ok(())
 }
 
 /// The selected partitions in a data directory.
@@ -80,14 +143,24 @@ pub fn of_folder(folder: PartitionDir) -> LogSource {
     }
 }
 
-/// A single file. Topic and partition come from its folder.
-fn file(path: &Path, kind: &FileKind) -> anyhow::Result<LogSource> {
-    let Some(base) = base_of(kind) else {
-        return Err(usage(format!("{} contains no batches", path.display())))
-            .hint(format!("klog dump-segment {}", path.display()));
-    };
+/// The partition that a file's folder names, or else the file itself, as `orders-0.log` does.
+fn partition_of_file(path: &Path) -> PartitionDir {
     let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf());
     let folder = PartitionDir::at(whole.parent().unwrap_or(&whole));
+    let own = PartitionDir::at(&whole.with_extension(""));
+    let is_own = folder.partition.is_none() && own.partition.is_some() && !kind_of(path).is_known();
+    if is_own { own } else { folder }
+}
+
+fn file(path: &Path, kind: &FileKind) -> anyhow::Result<LogSource> {
+    let Some(base) = kind.base_of_batches() else {
+        if !kind.is_known() {
+            return Err(unknown_file(path));
+        }
+        return Err(usage(format!("{} is not a segment", path.display())))
+            .hint(format!("`klog dump-segment {}` shows it", quoted(path)));
+    };
+    let folder = partition_of_file(path);
     // The file lies beside the folder of the metadata log.
     let is_bootstrap = *kind == FileKind::Bootstrap;
     Ok(LogSource {
@@ -98,14 +171,13 @@ fn file(path: &Path, kind: &FileKind) -> anyhow::Result<LogSource> {
     })
 }
 
-/// Base offset of a file with batches; `None` for other files.
-pub fn base_of(kind: &FileKind) -> Option<i64> {
-    match kind {
-        FileKind::Segment { base } => Some(*base),
-        FileKind::MetadataSnapshot { .. } | FileKind::Bootstrap => Some(0),
-        FileKind::Leftover { of, .. } => base_of(of),
-        _ => None,
-    }
+/// The error for a file that neither its content nor its name identifies.
+pub fn unknown_file(path: &Path) -> anyhow::Error {
+    let error = usage(format!(
+        "{} does not begin like a segment, and klog recognises other files by name",
+        path.display()
+    ));
+    advise(error, "unpack a compressed file; give a renamed file its original name")
 }
 
 /// The kind of a file, ignoring suffixes such as `.deleted`.

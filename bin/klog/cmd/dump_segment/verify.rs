@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use klog_base::Order as _;
 use klog_forensics::verify::{Options, bytes_to_verify, verify};
-use klog_forensics::{Finding, LogPath};
+use klog_forensics::{Finding, LogPath, partition_dirs};
 use klog_os::Os;
 use serde::Serialize;
 
@@ -70,6 +70,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let (problems, first) = (found.len(), found.first().map(|it| it.fix.clone()));
     show(found, args.list_format())?;
     let Some(fix) = first else {
+        anyhow::ensure!(has_subject(&os, &paths)?, "no records were checked: found no segment");
         if args.list_format() == ListFormat::Table && !is_quiet(log) {
             let deep = if args.deep { "" } else { "; --deep also checks every record" };
             anstream::eprintln!("no damage found{deep}");
@@ -83,6 +84,24 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         format!("{fix} (and {}, see --format json)", count(fixes - 1, "more command"))
     };
     Err(anyhow::anyhow!(what)).hint(hint)
+}
+
+/// Whether the paths name a file, or have a segment.
+fn has_subject(os: &Os, paths: &[PathBuf]) -> anyhow::Result<bool> {
+    let disk = &*os.disk;
+    for path in paths {
+        let partitions = match place(disk, path)? {
+            LogPath::File { .. } => return Ok(true),
+            LogPath::Partition(folder) => vec![folder],
+            LogPath::DataDir { path } | LogPath::NoLog { path } => partition_dirs(disk, &path)?,
+        };
+        for folder in partitions {
+            if !folder.segments(disk)?.is_empty() {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// On a narrow terminal, each file gets its own table with the file name as title.
