@@ -31,6 +31,8 @@ pub enum BatchFault {
     Records(#[from] ReadAnyError),
     #[error(transparent)]
     Build(#[from] BuildError),
+    #[error("the record at offset {offset} has a header whose name is not UTF-8")]
+    HeaderName { offset: i64 },
 }
 
 impl BatchFault {

@@ -225,7 +225,7 @@ impl Mirror<'_> {
     async fn remove_deleted_offsets(
         &mut self,
         source: &Source<'_>,
-        target: &mut Target,
+        target: &mut Target<'_>,
         topics: &[Topic],
         groups: &Groups,
     ) -> Result<(), MirrorError> {
@@ -253,7 +253,7 @@ impl Mirror<'_> {
     async fn copy(
         &mut self,
         (source, schemas): (&mut Source<'_>, &mut Schemas<'_>),
-        target: &mut Target,
+        target: &mut Target<'_>,
         topics: &[Topic],
         mut positions: Positions,
     ) -> Result<(), MirrorError> {

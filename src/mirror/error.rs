@@ -1,7 +1,7 @@
 //! Sorts failures into those that another attempt may overcome and those that stop the mirror.
 
 use klog_base::{ErrorCode, InvalidTopicName, TopicName, count, with_causes};
-use klog_client::{ClientError, TransactionError};
+use klog_client::{ClientError, ProduceError, TransactionError};
 use klog_registry::client::RegistryError;
 
 use crate::batches::BatchFault;
@@ -91,6 +91,10 @@ pub enum MirrorError {
     TargetDeleted { topic: TopicName },
     #[error("{} on the target has records that this mirror did not write", named(partition))]
     ForeignRecords { partition: Partition },
+    #[error("topic {topic} on the target began as a copy; appending would repeat its records")]
+    AlreadyCopied { topic: TopicName },
+    #[error("cannot append to topic {topic}")]
+    AppendRefused { topic: TopicName, source: Box<ProduceError> },
     #[error("topic {topic} on the target would replace the timestamps")]
     LogAppendTime { topic: TopicName },
     #[error("{}", Step::CreateTopic(topic.clone()))]
@@ -140,6 +144,8 @@ impl MirrorError {
             | E::WouldOverflow { partition: (topic, _), .. }
             | E::SourceRecreated { topic }
             | E::TargetDeleted { topic }
+            | E::AlreadyCopied { topic }
+            | E::AppendRefused { topic, .. }
             | E::LogAppendTime { topic }
             | E::CreationDenied { topic, .. }
             | E::CreationRefused { topic, .. }
@@ -162,12 +168,16 @@ pub enum Transient {
     Request { step: Step, cause: Box<ClientError> },
     #[error("{}: {}", Step::StoreState, with_causes(cause))]
     StateNotStored { cause: Box<TransactionError> },
+    #[error("{}: {}", Step::Produce, with_causes(cause))]
+    NotAppended { cause: Box<ProduceError> },
     #[error("cannot get the schemas of {}: {}", topics.join(", "), with_causes(cause))]
     Registry { topics: Vec<String>, cause: Box<RegistryError> },
     #[error("{} has no leader on the {side}", named(partition))]
     NoLeader { partition: Partition, side: Side },
     #[error("{} has no offsets on the {side}", named(partition))]
     NoOffsets { partition: Partition, side: Side },
+    #[error("the {side} does not return the last records of {}", named(partition))]
+    NoRecords { partition: Partition, side: Side },
     #[error("the target does not know topic {topic} yet")]
     UnknownStateTopic { topic: TopicName },
     #[error("a broker of the target does not know topic {topic} yet")]

@@ -35,6 +35,8 @@ pub struct MirrorJob {
     pub registries: Registries,
     /// Includes the committed offsets of groups.
     pub groups: bool,
+    /// Adds the records to topics of a cluster that have other producers.
+    pub append: bool,
     /// Keeps copying new records, partitions, topics and offsets.
     pub follow: bool,
     /// Continues although records are deleted, damaged, without a schema, or beyond the target's
@@ -130,13 +132,27 @@ impl MirrorJob {
     }
 }
 
-/// A fact that the operator should know, and that does not stop the mirror.
+/// A fact that the operator should know, and that does not stop the mirror. `is_framed` is false
+/// for binary data that only look like the ids of schemas.
 #[derive(Debug, thiserror::Error)]
 pub enum MirrorNote {
     #[error("no topic of the source matches {pattern} yet")]
     NoMatchYet { pattern: String },
-    #[error("no permission to read the configs of topic {topic} on the {side}, or no API for them")]
+    #[error(
+        "no permission to read the configs of topic {topic} on the {side}; the copy may have another \
+         compaction and retention"
+    )]
     ConfigsDenied { topic: TopicName, side: Side },
+    #[error("the {side} has no API for the configs of topic {topic}")]
+    ConfigsAbsent { topic: TopicName, side: Side },
+    #[error(
+        "the configs of topic {topic} are unknown; the copy may have another compaction and retention"
+    )]
+    ConfigsUnknown { topic: TopicName },
+    #[error("the source shows no group to this user, who may not describe all groups")]
+    HiddenGroups,
+    #[error("skipped dead letters for topic {topic} that have neither a key nor a value")]
+    EmptyDeadLetters { topic: TopicName },
     #[error("the source may have further topics, which this user may not describe")]
     HiddenTopics,
     #[error(
@@ -159,12 +175,12 @@ pub enum MirrorNote {
         "records of topic {topic} seem to have ids of schemas, which klog cannot copy or compare; it \
          needs the property schema.registry.url for each cluster, also during a backup"
     )]
-    SchemasLeftOut { topic: TopicName },
+    SchemasLeftOut { topic: TopicName, is_framed: bool },
     #[error(
         "records of topic {topic} seem to have ids of schemas that the source's registry lacks, or \
          hides from this user"
     )]
-    SchemasUnknown { topic: TopicName },
+    SchemasUnknown { topic: TopicName, is_framed: bool },
     #[error("subject {subject} is not created: that needs schema.registry.url on both sides")]
     SubjectLeftOut { subject: String },
     #[error(
@@ -196,4 +212,35 @@ pub enum MirrorNote {
     OffsetRemoved { group: String, partition: Partition, offset: i64 },
     #[error("waiting for the end of a transaction in {}", named(partition))]
     OpenTransaction { partition: Partition },
+}
+
+impl MirrorNote {
+    /// Whether the copy lacks records or a part of their meaning, or may lack them unnoticed.
+    pub fn is_omission(&self) -> bool {
+        use MirrorNote as N;
+        match self {
+            N::ConfigsDenied { .. }
+            | N::ConfigsUnknown { .. }
+            | N::ConfigDiffers { .. }
+            | N::HiddenTopics
+            | N::HiddenGroups
+            | N::ShareConfigsDenied { .. }
+            | N::EmptyDeadLetters { .. } => true,
+            N::SchemasLeftOut { is_framed, .. } | N::SchemasUnknown { is_framed, .. } => *is_framed,
+            N::NoMatchYet { .. }
+            | N::ConfigsAbsent { .. }
+            | N::MorePartitions { .. }
+            | N::ReplicasGuessed { .. }
+            | N::CompactionSuspended { .. }
+            | N::SubjectLeftOut { .. }
+            | N::ShareConfigsLeftOut { .. }
+            | N::NoDeadLetterTopic { .. }
+            | N::ConfigsLeftOut { .. }
+            | N::GroupAhead { .. }
+            | N::GroupNotMoved { .. }
+            | N::OffsetsKept { .. }
+            | N::OffsetRemoved { .. }
+            | N::OpenTransaction { .. } => false,
+        }
+    }
 }

@@ -43,7 +43,12 @@ pub fn check_positions(
 }
 
 /// Reports the topics whose copy begins after records that the job asks for.
-pub fn check_origins(job: &MirrorJob, topics: &[Topic], target: &Target, skipped: &mut Skipped) {
+pub fn check_origins(
+    job: &MirrorJob,
+    topics: &[Topic],
+    target: &Target<'_>,
+    skipped: &mut Skipped,
+) {
     for topic in topics.iter().filter(|_| !job.accept_loss) {
         let gap = topic.extents().find_map(|(partition, extent)| {
             let (first, last) = (extent.from, target.origin(&partition)?.min(extent.end) - 1);
@@ -58,7 +63,7 @@ pub fn check_origins(job: &MirrorJob, topics: &[Topic], target: &Target, skipped
 /// Refuses a topic if the target's retention would delete the first pending records of a partition.
 pub async fn check_retention(
     source: &mut Source<'_>,
-    target: &Target,
+    target: &Target<'_>,
     topic: &Topic,
     positions: &Positions,
 ) -> Result<(), MirrorError> {

@@ -1,15 +1,15 @@
 //! A side of a mirror that is read: a cluster or a folder, with the job's names and time range.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use klog_base::{Millis, TopicName};
 use klog_client::GroupOffsets;
 use klog_registry::State;
 use klog_registry::records::Change;
 
-use crate::error::MirrorError;
-use crate::job::{MirrorJob, MirrorNote, Place, Side};
+use crate::error::{MirrorError, Transient};
+use crate::job::{MirrorJob, MirrorNote, OnNote, Place, Side};
 use crate::skipped::Skipped;
 use crate::topic::{
     DEAD_LETTER_TOPIC, Groups, Partition, Piece, Positions, ROUND_BYTES, Topic, bytes_per_partition,
@@ -48,6 +48,8 @@ pub struct Source<'a> {
     reader: Reader,
     /// The first offset at or after a time, by the partition's own name.
     offsets_at: BTreeMap<(Millis, Partition), i64>,
+    /// The start of the reads that have returned nothing.
+    stalled_since: Option<Instant>,
 }
 
 impl<'a> Source<'a> {
@@ -56,7 +58,7 @@ impl<'a> Source<'a> {
             Place::Cluster(client) => Reader::Cluster(cluster::Reader::new(client, side)),
             Place::Folder(path) => Reader::Folder(folder::Reader::open(path)?),
         };
-        Ok(Source { job, side, reader, offsets_at: BTreeMap::new() })
+        Ok(Source { job, side, reader, offsets_at: BTreeMap::new(), stalled_since: None })
     }
 
     /// If the job accepts losses, lets a folder skip damaged and missing batches, with a warning.
@@ -137,7 +139,8 @@ impl<'a> Source<'a> {
         let (job, registry) = (self.job, self.registry_topic().await?);
         let registry = registry.as_deref().unwrap_or(TopicName::SCHEMAS);
         let is_skipped = |name: &str| {
-            let is_replaced = name == registry && job.registries.has_both();
+            // Appended records would overwrite the schemas of the target's registry.
+            let is_replaced = name == registry && (job.registries.has_both() || job.append);
             is_replaced
                 || skipped.has(name)
                 || job.renames.get(name).is_some_and(|to| skipped.has(to))
@@ -149,10 +152,17 @@ impl<'a> Source<'a> {
         {
             return Err(MirrorError::NameTaken { topic: taken.name.clone() });
         }
+        let keeps_name = |topic: &Topic| !job.renames.contains_key(&topic.name);
+        if job.append && job.is_one_cluster() && topics.iter().any(keeps_name) {
+            return Err(MirrorError::SameCluster);
+        }
         topics.iter_mut().for_each(|topic| topic.holds_schemas = *topic.name == *registry);
         self.apply_times(&mut topics).await?;
         topics.iter_mut().for_each(|topic| topic.name = job.target_name(&topic.name).clone());
-        for group in groups.values_mut() {
+        for (id, group) in &mut groups {
+            if group.is_share && group.configs.is_none() {
+                (job.on_note)(MirrorNote::ShareConfigsDenied { group: id.clone() });
+            }
             let offsets = std::mem::take(&mut group.offsets).into_iter();
             let renamed =
                 offsets.map(|((topic, at), it)| ((job.target_name(&topic).clone(), at), it));
@@ -221,14 +231,26 @@ impl<'a> Source<'a> {
         is_selected: &(dyn Fn(&str) -> bool + Sync),
     ) -> Result<(Vec<Topic>, Groups, Vec<String>), MirrorError> {
         let (job, mut hidden) = (self.job, Vec::new());
+        // A topic that is appended to keeps its own configs.
+        let on_configs: &OnNote = if job.append { &drop } else { &*job.on_note };
         let (topics, mut groups) = match &mut self.reader {
             Reader::Cluster(reader) => {
                 // Groups come first, so that none of them is ahead of the ends of the topics.
                 let groups =
                     if job.groups { reader.groups(&mut hidden).await? } else { Groups::new() };
-                (reader.topics(is_selected, &*job.on_note).await?, groups)
+                let sees_none = job.groups && groups.is_empty() && hidden.is_empty();
+                if sees_none && self.side == Side::Source && reader.hides_groups().await {
+                    (job.on_note)(MirrorNote::HiddenGroups);
+                }
+                (reader.topics(is_selected, on_configs).await?, groups)
             }
-            Reader::Folder(reader) => reader.survey(is_selected)?,
+            Reader::Folder(reader) => {
+                let (topics, groups) = reader.survey(is_selected)?;
+                for topic in topics.iter().filter(|topic| topic.configs.is_none()) {
+                    on_configs(MirrorNote::ConfigsUnknown { topic: topic.name.clone() });
+                }
+                (topics, groups)
+            }
         };
         groups.retain(|_, group| {
             group.offsets.retain(|(topic, _), _| job.groups && is_selected(topic));
@@ -299,6 +321,7 @@ impl<'a> Source<'a> {
         });
         let from = renamed.as_ref().unwrap_or(from);
         let mut pieces = self.reader.read(from, each, wait).await?;
+        self.check_progress(from, &pieces)?;
         for piece in pieces.iter_mut().filter(|_| is_source) {
             let end =
                 job.until.and_then(|time| self.offsets_at.get(&(time, piece.partition.clone())));
@@ -309,5 +332,19 @@ impl<'a> Source<'a> {
             piece.partition.0 = job.target_name(&piece.partition.0).clone();
         }
         Ok(pieces)
+    }
+
+    /// A job with a time limit reads only offsets that the side has announced.
+    fn check_progress(&mut self, from: &Positions, pieces: &[Piece]) -> Result<(), MirrorError> {
+        let Some(partition) = from.keys().next().filter(|_| pieces.is_empty()) else {
+            self.stalled_since = None;
+            return Ok(());
+        };
+        let stalled = self.stalled_since.get_or_insert_with(Instant::now).elapsed();
+        if self.job.retry_limit.is_some_and(|limit| stalled >= limit) {
+            let cause = Transient::NoRecords { partition: partition.clone(), side: self.side };
+            return Err(MirrorError::RetryLimit(cause));
+        }
+        Ok(())
     }
 }

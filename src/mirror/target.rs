@@ -17,22 +17,27 @@ pub enum Access {
 }
 
 /// A side that is written.
-pub enum Target {
+pub enum Target<'a> {
     Cluster(Box<cluster::Writer>),
+    Append(Box<cluster::Appender>, &'a MirrorJob),
     Folder(Box<folder::Writer>),
 }
 
-impl Target {
+impl<'a> Target<'a> {
     /// Reads the state of the mirror. With [`Access::Write`], no other mirror writes afterwards.
     pub async fn open(
-        job: &MirrorJob,
+        job: &'a MirrorJob,
         source: &Source<'_>,
         access: Access,
-    ) -> Result<Target, MirrorError> {
+    ) -> Result<Target<'a>, MirrorError> {
         let cluster_id = source.cluster_id();
         Ok(match &job.to {
             Place::Cluster(client) => {
                 let name = job.name.as_ref().unwrap_or(&cluster_id);
+                if job.append {
+                    let appender = cluster::Appender::open(client, name, access).await?;
+                    return Ok(Target::Append(Box::new(appender), job));
+                }
                 Target::Cluster(Box::new(cluster::Writer::open(client, name, access).await?))
             }
             Place::Folder(path) => {
@@ -51,6 +56,7 @@ impl Target {
     ) -> Result<Positions, MirrorError> {
         match self {
             Target::Cluster(writer) => writer.prepare(topics, job).await,
+            Target::Append(appender, _) => appender.prepare(topics, job).await,
             Target::Folder(writer) => Ok(writer.prepare(topics)?),
         }
     }
@@ -59,6 +65,7 @@ impl Target {
     pub async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
         match self {
             Target::Cluster(writer) => writer.write(pieces).await,
+            Target::Append(appender, job) => appender.write(pieces, job).await,
             Target::Folder(writer) => Ok(writer.write(pieces)?),
         }
     }
@@ -67,6 +74,7 @@ impl Target {
     pub async fn flush(&mut self) -> Result<(), MirrorError> {
         match self {
             Target::Cluster(writer) => writer.write(Vec::new()).await,
+            Target::Append(..) => Ok(()),
             Target::Folder(writer) => Ok(writer.commit()?),
         }
     }
@@ -75,20 +83,25 @@ impl Target {
     pub fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
         match self {
             Target::Cluster(writer) => writer.translate(partition, offset),
+            Target::Append(..) => None,
             Target::Folder(writer) => writer.origin(partition).map(|_| offset),
         }
     }
 
     /// A folder has none.
     pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
-        let Target::Cluster(writer) = self else { return None };
-        writer.limits(topic)
+        match self {
+            Target::Cluster(writer) => writer.limits(topic),
+            Target::Append(appender, _) => appender.limits(topic),
+            Target::Folder(_) => None,
+        }
     }
 
     /// The source's offset at which the copy began, if the target still knows it.
     pub fn origin(&self, partition: &Partition) -> Option<i64> {
         match self {
             Target::Cluster(writer) => writer.origin(partition),
+            Target::Append(appender, _) => appender.origin(partition),
             Target::Folder(writer) => writer.origin(partition),
         }
     }
@@ -97,6 +110,7 @@ impl Target {
     pub fn has_copied(&self, group: &str, partition: &Partition) -> bool {
         match self {
             Target::Cluster(writer) => writer.has_committed(group, partition),
+            Target::Append(..) => false,
             Target::Folder(_) => true,
         }
     }
@@ -126,6 +140,7 @@ impl Target {
     ) -> Result<RefusedGroups, MirrorError> {
         match self {
             Target::Cluster(writer) => writer.commit_groups(groups, topics, job).await,
+            Target::Append(..) => Ok(RefusedGroups::default()),
             Target::Folder(writer) => {
                 Ok(writer.store_groups(groups, topics, job.reads_cluster())?)
             }

@@ -94,6 +94,11 @@ async fn compare(
         if copy.is_some_and(compacts) && !topic.has_policy("compact") && !job.accept_loss {
             row.differs(|| "only the target compacts the topic".to_owned());
         }
+        let deletes = |it: &Topic| it.configs.is_some() && !it.has_policy("compact");
+        let is_compacted = topic.configs.is_some() && topic.has_policy("compact");
+        if is_compacted && copy.is_some_and(deletes) && !job.accept_loss {
+            row.differs(|| "only the source compacts the topic".to_owned());
+        }
         let before = |ms: Option<i64>| ms.map_or(i64::MIN, |ms| now_ms().saturating_sub(ms));
         for (at, (partition, extent)) in topic.extents().enumerate() {
             let copy = copy.and_then(|copy| Some((copy, *copy.partitions.get(at)?)));
@@ -162,7 +167,7 @@ fn compare_groups(
     topic: &Topic,
     wanted: &Groups,
     found: &Groups,
-    state: &Target,
+    state: &Target<'_>,
     row: &mut Compared,
 ) {
     for (id, group) in found {
@@ -250,7 +255,7 @@ impl Unexplained {
 struct Pair<'a, 'job> {
     original: Records<'a, 'job>,
     copy: Records<'a, 'job>,
-    state: &'a Target,
+    state: &'a Target<'job>,
     /// The user accepts that the target has deleted older records, which the source will delete too.
     expired_before: i64,
     /// The target's retention will delete older records, which the source keeps.

@@ -217,13 +217,16 @@ impl Guarded {
         self.admin("groups import readers", r#"{"topic":"open","partition":0,"offset":2}"#);
         allow("--do describe --on group:readers");
         allow("--do read --on topic:open");
-        let backup = self.until_allowed("mirror --from eve --to ./backup open --groups");
-        assert!(
-            backup.stderr.contains("no permission to read the configs of topic open"),
-            "{backup:?}"
-        );
-        let all = klog_in(&self.home, "mirror --from eve --to ./backup --format json", "").text();
-        assert_eq!(json_lines(&all).len(), 1, "eve may not see the other topic: {all}");
+        let back_up = "mirror --from eve --to ./backup open --groups";
+        self.until_allowed(&format!("{back_up} --accept-loss"));
+        let hidden = ["no permission to read the configs of topic open"];
+        assert_fails(klog_in(&self.home, back_up, ""), &hidden);
+        allow("--do describe-configs --on topic:open");
+        self.until_allowed(back_up);
+        let all = klog_in(&self.home, "mirror --from eve --to ./backup --format json", "");
+        let rows = String::from_utf8_lossy(&all.stdout).into_owned();
+        assert_eq!(json_lines(&rows).len(), 1, "eve may not see the other topic: {rows}");
+        assert_fails(all, &["may have further topics"]);
 
         self.admin("topics delete open --yes", "");
         until("the topic is gone", || {

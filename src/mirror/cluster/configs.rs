@@ -34,6 +34,30 @@ pub struct Limits {
 }
 
 impl Limits {
+    /// `of_target` returns a config of the topic on the target.
+    pub(super) fn new<'a>(
+        topic: &Topic,
+        job: &MirrorJob,
+        of_target: &dyn Fn(&str) -> Option<&'a str>,
+        is_unknown: bool,
+    ) -> Limits {
+        let limit = |key| {
+            let limit = of_target(key).filter(|_| deletes(of_target) && !job.accept_loss)?;
+            // A source that deletes them too only waits for its next segment.
+            let is_alike = job.reads_cluster()
+                && topic.has_policy("delete")
+                && topic.config(key).is_some_and(|own| !is_lower(limit, own));
+            limit.parse::<i64>().ok().filter(|limit| *limit >= 0 && !is_alike)
+        };
+        let batch_bytes = of_target("max.message.bytes").and_then(|it| it.parse().ok());
+        Limits {
+            batch_bytes: batch_bytes.unwrap_or(usize::MAX),
+            retention_ms: limit("retention.ms"),
+            retention_bytes: limit("retention.bytes").map(i64::unsigned_abs),
+            is_unknown: is_unknown && !job.accept_loss,
+        }
+    }
+
     pub fn check_age(&self, topic: &TopicName, batches: &[Batch]) -> Result<(), MirrorError> {
         let assumed = self.is_unknown.then_some(DEFAULT_RETENTION_MS);
         let Some(retention_ms) = self.retention_ms.or(assumed) else { return Ok(()) };
@@ -46,8 +70,13 @@ impl Limits {
     }
 }
 
-fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
+pub(super) fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
     entries.iter().find(|it| it.name == key)?.value.as_deref()
+}
+
+/// Whether retention applies to a topic with these configs.
+fn deletes<'a>(config: &dyn Fn(&str) -> Option<&'a str>) -> bool {
+    config("cleanup.policy").is_none_or(|policy| policy.contains("delete"))
 }
 
 /// A negative limit is none.
@@ -101,7 +130,7 @@ impl Writer {
                     "cleanup.policy" => ["compact", "delete"]
                         .iter()
                         .any(|it| original.contains(it) != target.contains(it)),
-                    _ => is_lower(target, original),
+                    _ => deletes(&of_target) && is_lower(target, original),
                 };
                 if differs && !is_suspended {
                     let (topic, original, target) =
@@ -109,31 +138,10 @@ impl Writer {
                     (job.on_note)(MirrorNote::ConfigDiffers { topic, key, original, target });
                 }
             }
-            let deletes =
-                of_target("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
-            let limit = |key| {
-                let limit = of_target(key).filter(|_| deletes && !job.accept_loss)?;
-                // A source that deletes them too only waits for its next segment.
-                let is_alike = job.reads_cluster()
-                    && topic.has_policy("delete")
-                    && topic.config(key).is_some_and(|own| !is_lower(limit, own));
-                limit.parse::<i64>().ok().filter(|limit| *limit >= 0 && !is_alike)
-            };
-            let retention_ms = limit("retention.ms");
-            let retention_bytes = limit("retention.bytes").map(i64::unsigned_abs);
-            let batch_bytes = of_target("max.message.bytes").and_then(|it| it.parse().ok());
             let is_foreign =
                 self.limits.get(name).map_or(existing.contains(name), |it| it.is_unknown);
-            let is_unknown = is_foreign && !all.contains_key(name) && !job.accept_loss;
-            self.limits.insert(
-                name.clone(),
-                Limits {
-                    batch_bytes: batch_bytes.unwrap_or(usize::MAX),
-                    retention_ms,
-                    retention_bytes,
-                    is_unknown,
-                },
-            );
+            let is_unknown = is_foreign && !all.contains_key(name);
+            self.limits.insert(name.clone(), Limits::new(topic, job, &of_target, is_unknown));
         }
         Ok(())
     }

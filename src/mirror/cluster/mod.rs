@@ -1,5 +1,6 @@
 //! A cluster as the source or the target of a mirror.
 
+mod appender;
 mod configs;
 mod groups;
 mod leaders;
@@ -10,6 +11,7 @@ mod state;
 mod topics;
 mod writer;
 
+pub use appender::Appender;
 pub use configs::Limits;
 pub use groups::{GroupRefusal, RefusedGroups};
 pub use reader::Reader;

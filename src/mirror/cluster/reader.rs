@@ -4,11 +4,13 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use klog_base::{ErrorCode, Millis, TopicName};
-use klog_client::{Client, ConfigResource, ConfigSource, GroupOffsets, Isolation, OffsetSpec};
+use klog_client::{
+    Client, ConfigResource, ConfigSource, GroupOffsets, Isolation, OffsetSpec, Withheld,
+};
 
 use super::groups::read_groups;
 use super::leaders::Leaders;
-use super::topics::configs_of;
+use super::topics::configs_or_reasons;
 use crate::batches::committed;
 use crate::error::{MirrorError, Step, failed, is_denied};
 use crate::job::{MirrorNote, OnNote, Side};
@@ -41,13 +43,19 @@ impl Reader {
         let wanted = listed.into_iter().filter(|topic| !topic.internal && is_selected(&topic.name));
         let names: Vec<TopicName> = wanted.map(|topic| topic.name).collect();
         self.leaders.refresh(&names).await?;
-        let (configs, extents) = (configs_of(&self.leaders).await?, self.leaders.extents().await?);
+        let configs = configs_or_reasons(&self.leaders).await?;
+        let extents = self.leaders.extents().await?;
         let mut topics = Vec::new();
         for (name, described) in &self.leaders.topics {
-            let configs = configs.get(name);
-            if configs.is_none() {
-                on_note(MirrorNote::ConfigsDenied { topic: name.clone(), side });
+            let topic = name.clone();
+            match configs.get(name) {
+                Some(Ok(_)) => {}
+                Some(Err(Withheld::Absent)) => on_note(MirrorNote::ConfigsAbsent { topic, side }),
+                Some(Err(Withheld::Denied)) | None => {
+                    on_note(MirrorNote::ConfigsDenied { topic, side });
+                }
             }
+            let configs = configs.get(name).and_then(|it| it.as_ref().ok());
             let mut entries = configs.into_iter().flatten();
             let policy = entries.find(|it| it.name == "cleanup.policy");
             let policy = policy.and_then(|entry| entry.value.as_deref());
@@ -120,6 +128,11 @@ impl Reader {
 
     pub async fn hides_topics(&self) -> bool {
         self.leaders.admin.sees_all_topics().await.is_ok_and(|sees_all| !sees_all)
+    }
+
+    /// Whether the user lacks the permission for all groups, which the name `*` stands for.
+    pub async fn hides_groups(&self) -> bool {
+        self.offsets_of("*", false).await.is_ok_and(|offsets| offsets.is_none())
     }
 
     /// The first offset at or after `time`, in the partitions that have one.

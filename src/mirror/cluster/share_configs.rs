@@ -35,10 +35,7 @@ pub async fn copy(
 ) -> Result<(), ClientError> {
     let note =
         |configs| (job.on_note)(MirrorNote::ShareConfigsLeftOut { group: id.to_owned(), configs });
-    let Some(configs) = &wanted.configs else {
-        (job.on_note)(MirrorNote::ShareConfigsDenied { group: id.to_owned() });
-        return Ok(());
-    };
+    let Some(configs) = &wanted.configs else { return Ok(()) };
     let mut changes = Vec::new();
     for (key, value) in configs {
         match current.configs.as_ref().and_then(|own| own.get(key)) {

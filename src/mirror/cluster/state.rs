@@ -2,8 +2,8 @@
 //!
 //! The key `TOPIC` has a [`Link`], and the key `TOPIC/PARTITION/NUMBER` a [`Chunk`] of the
 //! partition's offset map. `TOPIC/PARTITION/group/ID` has the last offsets that the mirror has
-//! committed for a group. All values are JSON. Each change is a transaction: it is atomic, and a
-//! mirror that starts fences an earlier one.
+//! committed for a group, and `TOPIC/PARTITION/append/SOURCE` an [`Appended`]. All values are JSON.
+//! Each change is a transaction: it is atomic, and a mirror that starts fences an earlier one.
 
 use std::collections::BTreeMap;
 use std::num::ParseIntError;
@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use klog_base::{ErrorCode, InvalidTopicName, TopicName};
 use klog_client::{
-    Client, ErrorClass, Isolation, NewTopic, ProduceError, ProducerConfig, ProducerRecord,
-    TransactionError, TransactionalProducer,
+    Client, Compression, ErrorClass, Isolation, NewTopic, ProduceError, ProducerConfig,
+    ProducerRecord, TransactionError, TransactionalProducer,
 };
 use klog_record::Record;
 use serde::{Deserialize, Serialize};
@@ -62,6 +62,21 @@ pub fn commit_entry(group: &str, key: &Partition, offsets: &[i64]) -> Entry {
     (format!("{}/{}/group/{group}", key.0, key.1), Some(value))
 }
 
+/// The offsets of a source's partition that were appended to a topic.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Appended {
+    pub source_id: String,
+    pub target_id: String,
+    pub first: i64,
+    pub next: i64,
+}
+
+/// `key` has the name of the target's topic, and the number of the source's partition.
+pub fn appended_entry(source: &TopicName, key: &Partition, appended: &Appended) -> Entry {
+    let value = serde_json::to_vec(appended).expect("texts and numbers fit JSON");
+    (format!("{}/{}/append/{source}", key.0, key.1), Some(value))
+}
+
 /// The reason why a record of the state topic is not valid.
 #[derive(Debug, thiserror::Error)]
 pub enum StateFault {
@@ -90,6 +105,8 @@ pub struct Stored {
     pub links: BTreeMap<TopicName, Link>,
     pub maps: BTreeMap<Partition, OffsetMap>,
     pub commits: Commits,
+    /// By the source's topic, and the key of [`appended_entry`].
+    pub appended: BTreeMap<(TopicName, Partition), Appended>,
 }
 
 pub struct State {
@@ -119,6 +136,9 @@ impl State {
                 max_block: client.config().api_timeout.min(Duration::from_secs(30)),
                 request_timeout: client.config().request_timeout,
                 linger: Duration::from_millis(1),
+                // For appended records. The topic's own limit decides which ones are too large.
+                compression: Compression::Lz4(None),
+                max_request_bytes: ProducerConfig::default().buffer_bytes,
                 ..ProducerConfig::default()
             };
             let started = TransactionalProducer::init(client, config).await;
@@ -134,10 +154,24 @@ impl State {
 
     /// Stores all entries or none.
     pub async fn store(&self, entries: Vec<Entry>) -> Result<(), MirrorError> {
+        self.store_with(entries, &mut std::iter::empty()).await
+    }
+
+    /// Stores the entries and the records of other topics, or nothing.
+    pub async fn store_with(
+        &self,
+        entries: Vec<Entry>,
+        records: &mut (dyn Iterator<Item = Result<ProducerRecord, MirrorError>> + Send),
+    ) -> Result<(), MirrorError> {
         let Some(producer) = self.producer.as_ref().filter(|_| !entries.is_empty()) else {
             return Ok(());
         };
         producer.begin().map_err(failure)?;
+        if let Err(error) = send_all(producer, records).await {
+            // Consumers wait for an open transaction. If the abort fails, its timeout ends it.
+            drop(producer.abort().await);
+            return Err(error);
+        }
         for (key, value) in entries {
             let record = ProducerRecord {
                 partition: Some(0),
@@ -153,6 +187,41 @@ impl State {
         }
         producer.commit().await.map_err(failure)
     }
+}
+
+/// Sends records within the open transaction, and waits until they are written.
+async fn send_all(
+    producer: &TransactionalProducer,
+    records: &mut (dyn Iterator<Item = Result<ProducerRecord, MirrorError>> + Send),
+) -> Result<(), MirrorError> {
+    let mut deliveries = Vec::new();
+    let mut failures = Vec::new();
+    for record in records {
+        let record = record?;
+        let topic = record.topic.clone();
+        match producer.send(record).await {
+            Ok(delivery) => deliveries.push((topic, delivery)),
+            Err(error) => {
+                failures.push((topic, error));
+                break;
+            }
+        }
+    }
+    for (topic, delivery) in deliveries {
+        failures.extend(delivery.await.err().map(|error| (topic, error)));
+    }
+    // One refused record fails the rest of its transaction.
+    let is_consequence = |error: &ProduceError| {
+        matches!(error, ProduceError::Aborted { .. } | ProduceError::Transaction(_))
+    };
+    let Some((topic, error)) = failures.into_iter().min_by_key(|it| is_consequence(&it.1)) else {
+        return Ok(());
+    };
+    Err(match error {
+        ProduceError::Transaction(error) => failure(error),
+        error if error.retriable() => Transient::NotAppended { cause: Box::new(error) }.into(),
+        error => MirrorError::AppendRefused { topic, source: Box::new(error) },
+    })
 }
 
 async fn create(leaders: &Leaders, topic: &TopicName) -> Result<(), MirrorError> {
@@ -260,6 +329,10 @@ fn replay(
         ([topic, partition, "group", group], Some(value)) => {
             let key = ((*group).to_owned(), (TopicName::new(topic)?, partition.parse()?));
             stored.commits.insert(key, serde_json::from_slice(&value)?);
+        }
+        ([topic, partition, "append", source], Some(value)) => {
+            let key = (TopicName::new(source)?, (TopicName::new(topic)?, partition.parse()?));
+            stored.appended.insert(key, serde_json::from_slice(&value)?);
         }
         _ => return Err(StateFault::UnknownKey),
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klog_base::{ErrorCode, Order as _, TopicName};
-use klog_client::{ConfigEntry, ConfigResource, NewTopic};
+use klog_client::{ClientError, ConfigEntry, ConfigResource, NewTopic, Withheld};
 
 use super::leaders::Leaders;
 use crate::error::{MirrorError, Step, Transient, failed, is_denied};
@@ -14,24 +14,36 @@ use crate::topic::Topic;
 pub async fn configs_of(
     leaders: &Leaders,
 ) -> Result<BTreeMap<TopicName, Vec<ConfigEntry>>, MirrorError> {
+    let all = configs_or_reasons(leaders).await?.into_iter();
+    Ok(all.filter_map(|(name, configs)| Some((name, configs.ok()?))).collect())
+}
+
+/// The configs of the described topics, or the reason why the cluster withholds them.
+pub async fn configs_or_reasons(
+    leaders: &Leaders,
+) -> Result<BTreeMap<TopicName, Result<Vec<ConfigEntry>, Withheld>>, MirrorError> {
     let resource = |name: &TopicName| ConfigResource::Topic(name.to_string());
     let resources: Vec<ConfigResource> = leaders.topics.keys().map(resource).collect();
-    let failed = failed(Step::ReadConfigs(leaders.side));
+    let step = Step::ReadConfigs(leaders.side);
+    let reason = |error: ClientError| error.withheld().ok_or_else(|| step.failed(error));
     let mut configs = BTreeMap::new();
     if resources.is_empty() {
         return Ok(configs);
     }
-    let described = leaders.admin.describe_configs(&resources, false).await;
-    if described.as_ref().is_err_and(|error| error.withheld().is_some()) {
-        return Ok(configs);
-    }
-    for (resource, entries) in described.map_err(&failed)? {
-        if let ConfigResource::Topic(name) = resource
-            && !entries.as_ref().is_err_and(|error| error.withheld().is_some())
-        {
-            let name = TopicName::new(&name).map_err(MirrorError::TopicName)?;
-            configs.insert(name, entries.map_err(&failed)?);
+    let described = match leaders.admin.describe_configs(&resources, false).await {
+        Ok(described) => described,
+        Err(error) => {
+            let reason = reason(error)?;
+            return Ok(leaders.topics.keys().map(|name| (name.clone(), Err(reason))).collect());
         }
+    };
+    for (resource, entries) in described {
+        let ConfigResource::Topic(name) = resource else { continue };
+        let entries = match entries {
+            Ok(entries) => Ok(entries),
+            Err(error) => Err(reason(error)?),
+        };
+        configs.insert(TopicName::new(&name).map_err(MirrorError::TopicName)?, entries);
     }
     Ok(configs)
 }

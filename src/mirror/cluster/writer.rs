@@ -51,7 +51,8 @@ impl Writer {
         mirror: &str,
         access: Access,
     ) -> Result<Writer, MirrorError> {
-        let (state, Stored { links, maps, commits }) = State::open(client, mirror, access).await?;
+        let (state, Stored { links, maps, commits, .. }) =
+            State::open(client, mirror, access).await?;
         Ok(Writer {
             leaders: Leaders::new(client, Side::Target),
             access,

@@ -233,7 +233,7 @@ impl<'a> Schemas<'a> {
         let (job, original) = (self.job, self.job.source_name(topic));
         let [usual, renamed] = [original, topic]
             .map(|name| format!("{name}-{}", if is_key { "key" } else { "value" }));
-        if original != topic && !self.imports() {
+        if original != topic && !self.imports() && !job.append {
             (job.on_note)(MirrorNote::SubjectLeftOut { subject: renamed.clone() });
         }
         if self.is_settled {
@@ -250,13 +250,13 @@ impl<'a> Schemas<'a> {
             }
             let lookup = self.import.id(id, &usual, &renamed).await?;
             let topic = topic.clone();
+            let is_framed = field.has_framed && !field.has_unframed;
             match lookup {
                 Lookup::Present => drop(self.with_schemas.insert(topic)),
-                Lookup::LeftOut => (job.on_note)(MirrorNote::SchemasLeftOut { topic }),
+                Lookup::LeftOut => (job.on_note)(MirrorNote::SchemasLeftOut { topic, is_framed }),
                 Lookup::Unknown => {
-                    let is_framed = field.has_framed && !field.has_unframed;
                     self.import.check_unknown(id, &usual, is_framed).await?;
-                    (job.on_note)(MirrorNote::SchemasUnknown { topic });
+                    (job.on_note)(MirrorNote::SchemasUnknown { topic, is_framed });
                 }
             }
             let seen =

@@ -252,7 +252,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Whether the command exits with 0 on the whole way from the source to the target.
+    /// Whether the command succeeds on the whole way from the source to the target.
     fn mirror(&self, options: &str) -> bool {
         let to = format!("--to-config to --name {}", self.prefix);
         let hops = match self.uses_folder {
@@ -266,7 +266,13 @@ impl<'a> Trial<'a> {
             let ended = klog_in(self.registries[0].folder.path(), &line, "");
             print!("{line}\n{}{}", String::from_utf8_lossy(&ended.stdout), ended.stderr);
             assert!(!ended.stderr.contains("panicked"));
-            !ended.ok
+            // The trial itself hides configs, and may have no group.
+            let is_expected = |line: &str| {
+                line.contains("shows no group")
+                    || !self.sees_configs && line.contains("another compaction and retention")
+            };
+            let mut failures = ended.stderr.lines().filter(|line| line.starts_with("klog: "));
+            !ended.ok && !failures.all(is_expected)
         });
         failed.count() == 0
     }

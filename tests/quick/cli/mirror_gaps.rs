@@ -234,7 +234,7 @@ fn hidden_configs_cost_no_replica_and_excuse_no_loss() {
     it.assert_notes(&format!("source {large}"), "topic sales gets 3");
     assert!(large.run("topics list --format json", "").contains(r#""replication_factor":3"#));
     let within = format!("{large} {large} --rename sales=sales2");
-    it.assert_notes(&within, "no permission to read the configs");
+    assert_fails(it.mirror(&within), &["no permission to read the configs"]);
     large.run("topics trim sales2 --before latest --yes", "");
     it.assert_differs(&within, "the target has deleted offset 0");
 }

@@ -55,7 +55,7 @@ fn renamed_topic_gets_its_subject_from_a_folder() {
     let restore = "klog mirror --from ./backup --rename pay=paid --to-config";
     source.refused(
         &format!("{restore} bare-b"),
-        0,
+        1,
         &["paid-value is not created", "ids of schemas"],
     );
     source.refused(&format!("{restore} b --verify"), 1, &["lacks schema 1"]);

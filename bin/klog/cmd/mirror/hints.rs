@@ -1,22 +1,24 @@
 //! Adds a hint to each error of a mirror.
 
-use klog_mirror::{FolderError, GroupRefusal, MirrorError, SchemaFault, Side, Step};
+use klog_base::{ErrorCode, quoted};
+use klog_mirror::{FolderError, GroupRefusal, MirrorError, MirrorNote, SchemaFault, Side, Step};
 
 use super::Args;
 use super::sides::SideArgs;
 use crate::connect;
 use crate::exit::advise;
-use crate::output::Failures;
+use crate::omissions;
 
 const EARLIER_TOPIC: &str = "the target has the records of the earlier topic";
 
-/// Reports all failures of several but the last one.
+/// Of several failures, returns the first, and lists the others as omissions.
 pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
     match error {
         MirrorError::Several(all) => {
-            let mut failures = Failures::default();
-            all.into_iter().for_each(|error| failures.add(explain(error, args)));
-            failures.finish().err().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"))
+            let mut all = all.into_iter().map(|error| explain(error, args));
+            let first = all.next().unwrap_or_else(|| anyhow::anyhow!("the mirror has failed"));
+            all.for_each(omissions::add);
+            first
         }
         MirrorError::Request { step, source } | MirrorError::TopicRefused { step, source, .. } => {
             connect::explain(*source).context(step)
@@ -39,6 +41,37 @@ pub fn explain(error: MirrorError, args: &Args) -> anyhow::Error {
     }
 }
 
+/// Takes the options that point another command at the source and at the target.
+pub fn explain_omission(omission: MirrorNote, [source, target]: &[String; 2]) -> anyhow::Error {
+    use MirrorNote as N;
+    let allow = |operation: &str, resource: &str, options: &str| {
+        let resource = quoted(resource);
+        format!(
+            "`klog acls create --allow User:NAME --do {operation} --on {resource}{options}` allows this"
+        )
+    };
+    let remedy = match &omission {
+        N::ConfigsDenied { topic, side } => {
+            let options = if *side == Side::Source { source } else { target };
+            allow("describe-configs", &format!("topic:{topic}"), options)
+        }
+        N::ShareConfigsDenied { group } => {
+            allow("describe-configs", &format!("group:{group}"), source)
+        }
+        N::HiddenGroups => allow("describe", "group:*", source),
+        N::HiddenTopics => "name the topics, or give the pattern '.*' for the visible ones".into(),
+        N::ConfigDiffers { topic, key, original, .. } => {
+            format!("`klog topics alter {topic} -c {key}={}{target}` corrects it", quoted(original))
+        }
+        N::EmptyDeadLetters { .. } => {
+            let hint = "letters have them only if the group has errors.deadletterqueue.copy.record.enable=true";
+            return advise(omission, hint);
+        }
+        _ => return advise(omission, "--accept-loss accepts this"),
+    };
+    advise(omission, format!("{remedy}; --accept-loss accepts the copy as it is"))
+}
+
 /// `there` are the options for the target.
 fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
     use MirrorError as E;
@@ -47,6 +80,9 @@ fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
         format!(
             "`klog topics alter {topic} -c {key}=-1{there}` keeps them{when}; --accept-loss lets them expire"
         )
+    };
+    let larger_batches = |topic: &str| {
+        format!("`klog topics alter {topic} -c max.message.bytes=N{there}` allows larger batches")
     };
     Some(match error {
         E::Folder(error) => return folder_hint(error),
@@ -65,10 +101,20 @@ fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
         ),
         E::TargetDeleted { .. } => "the same command copies it again from the start".into(),
         E::ForeignRecords { .. } => {
-            "--exclude leaves the topic out, and --rename gives its copy another name; \
-             a copy that began with --name needs the same name"
+            "--append adds to these records, --rename gives the copy another name, and --exclude \
+             leaves the topic out; a copy that began with --name needs the same name"
                 .into()
         }
+        E::AlreadyCopied { .. } => {
+            "with another --name, --since TIME appends the records that the copy lacks".into()
+        }
+        E::AppendRefused { topic, source } => match source.code()? {
+            ErrorCode::MessageTooLarge => larger_batches(topic),
+            ErrorCode::TopicAuthorizationFailed => format!(
+                "`klog acls create --allow User:NAME --do write --on topic:{topic}{there}` allows this"
+            ),
+            _ => return None,
+        },
         E::LogAppendTime { topic } => {
             format!("`klog topics alter {topic} -c message.timestamp.type=CreateTime{there}`")
         }
@@ -78,9 +124,7 @@ fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
         E::CreationRefused { .. } => {
             "create the topic on the target yourself; the mirror fills an empty topic".into()
         }
-        E::BatchTooLarge { topic, .. } => format!(
-            "`klog topics alter {topic} -c max.message.bytes=N{there}` allows larger batches"
-        ),
+        E::BatchTooLarge { topic, .. } => larger_batches(topic),
         E::MayExpire { .. } => "allow describe-configs on the topic, or check its retention yourself and add --accept-loss".into(),
         E::WouldExpire { topic, .. } => keep(topic, "retention.ms"),
         E::WouldOverflow { partition: (topic, _), .. } => keep(topic, "retention.bytes"),

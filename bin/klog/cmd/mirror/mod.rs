@@ -9,16 +9,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klog_base::TopicName;
-use klog_mirror::{MirrorJob, MirrorNote, TopicPattern};
+use klog_mirror::{MirrorJob, OnNote, Side, TopicPattern};
 use parking_lot::Mutex;
 
-use self::hints::explain;
+use self::hints::{explain, explain_omission};
 use self::report::Report;
-use self::sides::Location;
+use self::sides::{Location, SideArgs};
 use crate::admin_args::{self, Change};
-use crate::exit::{Ended, usage};
+use crate::exit::{Ended, advise, usage};
 use crate::logging::{self, LogArgs};
-use crate::output::{Failures, ListFormat, Progress, note};
+use crate::omissions;
+use crate::output::{ListFormat, Progress, Stdout, note};
 use crate::values::{self, TimeSpec};
 
 const RETRY_LIMIT: Duration = Duration::from_secs(30);
@@ -37,7 +38,8 @@ const RETRY_LIMIT: Duration = Duration::from_secs(30);
   klog mirror --from old:9092 --to new:9092 'orders.*' --groups --follow
   klog mirror --from prod --to /backup/prod --groups
   klog mirror --from /backup/prod --to staging --groups
-  klog mirror --from prod --to /backup/prod --groups --verify")]
+  klog mirror --from prod --to /backup/prod --groups --verify
+  klog mirror --from prod --to prod --rename dlq.jobs=jobs --append")]
 pub struct Args {
     /// Topics to copy, as regular expressions [default: all]
     ///
@@ -53,9 +55,16 @@ pub struct Args {
     /// Give a topic another name on the target, also within one cluster
     ///
     /// Without a PATTERN, klog copies only the renamed topics. The new topic must have no other
-    /// producer. May be given more than once.
+    /// producer, unless --append is given. May be given more than once.
     #[arg(long, value_name = "FROM=TO", value_parser = rename)]
     rename: Vec<(TopicName, TopicName)>,
+
+    /// Add the records to topics that have other records, for example to replay dead letters
+    ///
+    /// Each record is added once: the same command later adds only new records. If the numbers of
+    /// partitions differ, a record's key chooses its partition. The target must be a cluster.
+    #[arg(long)]
+    append: bool,
 
     /// Begin a new copy at the first record of this time
     ///
@@ -104,7 +113,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Continue although records are deleted, damaged, lack a schema, or exceed a retention
+    /// Accept deleted, damaged or expiring records, and missing schemas or configs
     ///
     /// With --verify, the target may lack records that are older than the source's retention.
     #[arg(long)]
@@ -152,6 +161,8 @@ pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     klog_os::platform::disable_huge_pages();
     let shows_progress = logging::wants_progress(log);
     if args.verify {
+        // The exit code is the verdict, also behind `head`.
+        Stdout::outlive_reader();
         return admin_args::run(log, verify(&args, shows_progress));
     }
     if args.change.dry_run {
@@ -184,17 +195,66 @@ async fn verify(args: &Args, shows_progress: bool) -> anyhow::Result<()> {
     let job = job(args).await?;
     let progress = Progress::bytes(shows_progress, None);
     let on_read = |topic: &TopicName, bytes| progress.advance_to(bytes, || topic.to_string());
-    let (mut compared, mut failures) = (Vec::new(), Failures::default());
+    let mut compared = Vec::new();
     let ended = klog_mirror::verify(&job, &on_read, &mut compared).await;
     progress.finish();
-    if ended.is_ok() || !compared.is_empty() {
-        report::print_comparison(compared, args.format).unwrap_or_else(|error| failures.add(error));
+    if ended.is_err() && compared.is_empty() {
+        return ended.map_err(|error| explain(error, args));
     }
-    ended.unwrap_or_else(|error| failures.add(explain(error, args)));
-    failures.finish()
+    ended.unwrap_or_else(|error| omissions::add(explain(error, args)));
+    report::print_comparison(compared, args.format)
+}
+
+/// Refuses the options that have no meaning beside `--append`.
+fn check_append(args: &Args) -> anyhow::Result<()> {
+    let (conflict, hint) = if matches!(args.to, Some(Location::Folder(_))) {
+        ("needs a cluster as its target", "give each source a directory of its own")
+    } else if args.follow {
+        (
+            "cannot follow: a record that returns to the source would circle for ever",
+            "run the command again for new records",
+        )
+    } else if args.groups {
+        (
+            "cannot copy groups: their offsets mean nothing between other records",
+            "without --groups, the target's groups read the appended records as new ones",
+        )
+    } else if args.verify {
+        (
+            "cannot be verified: the target has other records too",
+            "--dry-run shows the offsets that are not appended yet",
+        )
+    } else {
+        return Ok(());
+    };
+    Err(advise(usage(format!("--append {conflict}")), hint))
+}
+
+/// Prints each note once, also in a mirror that runs for weeks, and lists those that are omissions.
+fn note_printer(args: &Args) -> Box<OnNote> {
+    let shown = Mutex::new(BTreeSet::new());
+    let options = [Side::Source, Side::Target].map(|side| SideArgs::of(args, side).options());
+    let accepts_loss = args.accept_loss;
+    let copies = !args.verify && !args.change.dry_run;
+    Box::new(move |news| {
+        if !shown.lock().insert(news.to_string()) {
+            return;
+        }
+        let is_omission = news.is_omission() && !accepts_loss;
+        // A copy may take hours, and the list comes only at its end.
+        if copies || !is_omission {
+            note(&news);
+        }
+        if is_omission {
+            omissions::add(explain_omission(news, &options));
+        }
+    })
 }
 
 async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
+    if args.append {
+        check_append(args)?;
+    }
     let names = Vec::from_iter(args.rename.iter().flat_map(|(from, to)| [from, to]));
     if BTreeSet::from_iter(&names).len() < names.len() {
         return Err(usage("a name may stand only once in all options --rename"));
@@ -204,13 +264,6 @@ async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
         return Err(usage("--since is not before --until"));
     }
     let (from, to, registries) = sides::connect(args).await?;
-    // Each note appears once, also in a mirror that runs for weeks.
-    let shown = Mutex::new(BTreeSet::new());
-    let note_once = move |news: MirrorNote| {
-        if shown.lock().insert(news.to_string()) {
-            note(news);
-        }
-    };
     Ok(MirrorJob {
         from,
         to,
@@ -222,10 +275,11 @@ async fn job(args: &Args) -> anyhow::Result<MirrorJob> {
         rate: args.rate,
         registries,
         groups: args.groups,
+        append: args.append,
         follow: args.follow,
         accept_loss: args.accept_loss,
         name: args.name.clone(),
         retry_limit: (!args.follow).then(|| args.timeout.unwrap_or(RETRY_LIMIT)),
-        on_note: Box::new(note_once),
+        on_note: note_printer(args),
     })
 }
