@@ -208,10 +208,10 @@ pub struct Args {
 
     /// Run a shell command for each record, with the value on stdin
     ///
-    /// Exit code 0 accepts the record, 75 or a signal releases it for another attempt, and any other
-    /// code rejects it. If the shell cannot run the command, the record stays in the queue. The
-    /// command gets KLOG_TOPIC, KLOG_PARTITION, KLOG_OFFSET, KLOG_DELIVERIES, KLOG_KEY and
-    /// KLOG_HEADER_<NAME>.
+    /// Exit code 0 accepts the record, 75 or a signal releases it for another attempt, and 65
+    /// rejects it. Any other code rejects it once the command has proved to work; until then the
+    /// record stays in the queue. The command gets KLOG_TOPIC, KLOG_PARTITION, KLOG_OFFSET,
+    /// KLOG_DELIVERIES, KLOG_KEY and KLOG_HEADER_<NAME>.
     #[arg(help_heading = "Groups and queues", long, value_name = "COMMAND", requires = "share", value_parser = NonEmptyStringValueParser::new(), conflicts_with_all = ["template", "key_separator", "null_marker", "delimiter", "format", "decode", "schema", "key_schema", "key_format", "value_format"])]
     pub exec: Option<String>,
 

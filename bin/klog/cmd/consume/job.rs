@@ -31,6 +31,8 @@ const ENVIRONMENT_BYTES: usize = 64 << 10;
 /// These report a missing script with an exit code that a script may have too.
 const INTERPRETERS: [&str; 9] =
     ["sh", "bash", "dash", "zsh", "python", "perl", "ruby", "node", "php"];
+/// `EX_DATAERR`.
+const BAD_RECORD: i32 = 65;
 /// `EX_TEMPFAIL`.
 const TRY_AGAIN: i32 = 75;
 
@@ -39,6 +41,8 @@ const TRY_AGAIN: i32 = 75;
 pub enum Ending {
     Succeeded,
     TriesAgain,
+    Rejects(ExitStatus),
+    /// The record is bad, or the command is broken.
     Failed(ExitStatus),
     /// Failed without reading a byte of the value, as a command does that cannot start.
     FailedUnread(ExitStatus),
@@ -56,6 +60,7 @@ impl Ending {
         match status.code() {
             Some(0) => Ending::Succeeded,
             Some(TRY_AGAIN) => Ending::TriesAgain,
+            Some(BAD_RECORD) => Ending::Rejects(status),
             Some(126 | 127) => Ending::NotRun(status),
             // A shell reports the signal that has ended its child so.
             Some(code @ 129..=192) => Ending::Killed(code - 128),
