@@ -2,5 +2,5 @@
 
 mod broker;
 mod client;
+mod errors;
 mod partitioner;
-mod released_names;
