@@ -360,7 +360,7 @@ fn contradictory_options_are_refused() {
     refused(&["--batches", "--records", "x"]);
     refused(&["--control", "x"]);
     refused(&["--offsets", "5", "x"]);
-    refused(&["--times", "yesterday..", "x"]);
+    refused(&["--times", "someday..", "x"]);
     refused(&["--follow", "x", "y"]);
     klog_assert(["dump-segment", "/no/such/folder"]).assert().code(1);
 }

@@ -141,7 +141,11 @@ fn input_is_committed_completely_or_not_at_all() {
     let printed = command(produce).write_stdin("f:6").assert().success();
     assert!(printed.get_output().stdout.starts_with(b"whole[0]@"));
     assert_eq!(output_of("consume whole -e"), "1\n2\n3\n6\n");
-    assert_eq!(output_of("consume whole -e -o -2"), "6\n", "the last offset is a marker's");
+    assert_eq!(
+        output_of("consume whole -e -o -2"),
+        "3\n6\n",
+        "markers and aborted records do not count"
+    );
     // An empty input is an empty transaction.
     command(produce).write_stdin("").assert().success();
 }
