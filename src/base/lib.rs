@@ -36,7 +36,7 @@ pub use protection::Protection;
 pub use secret::{HIDDEN, Secret, is_secret, unless_secret};
 pub use sort::Order;
 pub use text_file::{NotText, decode_properties, decode_text};
-pub use times::{ms_text, utc_time};
+pub use times::{iso_duration, ms_text, utc_time};
 pub use topic_groups::group_by_topic;
 pub use topic_name::{InvalidTopicName, TopicName};
 pub use varint::{put_uvarint, put_varint, put_varlong, uvarint_len, varint_len, varlong_len};

@@ -1,4 +1,6 @@
-//! Times and durations as text for people.
+//! Times and durations as text.
+
+use std::time::Duration;
 
 use super::Millis;
 
@@ -25,9 +27,53 @@ pub fn ms_text(ms: i64) -> String {
     )
 }
 
+/// Reads `PnDTnHnMn.nS` of ISO 8601 as Java's `Duration.parse` does. `None` also if it is negative.
+pub fn iso_duration(text: &str) -> Option<Duration> {
+    let text = text.to_ascii_uppercase().replace(',', ".");
+    let sign = if text.starts_with('-') { -1 } else { 1 };
+    let parts = text.strip_prefix(['+', '-']).unwrap_or(&text).strip_prefix('P');
+    let parts = parts.filter(|it| !it.is_empty() && !it.ends_with('T'))?;
+    let (days, time) = parts.split_once('T').unwrap_or((parts, ""));
+    let sum = nanoseconds(days, &[('D', 86_400)])?
+        + nanoseconds(time, &[('H', 3600), ('M', 60), ('S', 1)])?;
+    let sum = u128::try_from(sign * sum).ok().filter(|it| *it <= Duration::MAX.as_nanos())?;
+    Some(Duration::from_nanos_u128(sum))
+}
+
+/// Adds up numbers with units, which come in this order. Only seconds may have a fraction.
+fn nanoseconds(mut text: &str, units: &[(char, i128)]) -> Option<i128> {
+    let mut sum = 0;
+    for (unit, seconds) in units {
+        let Some((number, rest)) = text.split_once(*unit) else { continue };
+        let parts = number.split_once('.').filter(|(_, it)| *unit == 'S' && it.len() <= 9);
+        let (whole, fraction) = parts.unwrap_or((number, ""));
+        whole.parse::<i64>().ok()?;
+        sum += seconds * format!("{whole}{fraction:0<9}").parse::<i128>().ok()?;
+        text = rest;
+    }
+    text.is_empty().then_some(sum)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn durations_parse_as_in_java() {
+        for (text, ms) in [
+            ("p1dt2h", 93_600_000),
+            ("PT0.5S", 500),
+            ("+PT1,25S", 1250),
+            ("PT1H-1M", 3_540_000),
+            ("-PT-0.5S", 500),
+        ] {
+            assert_eq!(iso_duration(text), Some(Duration::from_millis(ms)), "{text}");
+        }
+        let others = "P 1H PT P1DT PT1D P1H P1W PT-1S -PT1S PT1M1H PT1S1S PT1.5H PT.5S PT1.-5S PTé";
+        for text in others.split(' ').chain(["", "P9223372036854775807D"]) {
+            assert_eq!(iso_duration(text), None, "{text}");
+        }
+    }
 
     #[test]
     fn times_and_durations_are_readable() {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::broker::BrokerConfig;
+use klog_base::iso_duration;
 
 /// The config by which a topic accepts dead letters.
 pub const DEAD_LETTERS_ENABLED: &str = "errors.deadletterqueue.group.enable";
@@ -29,26 +30,9 @@ impl ShareReset {
             "latest" => return Some(ShareReset::Latest),
             _ => {}
         }
-        let upper = value.strip_prefix("by_duration:")?.to_ascii_uppercase();
-        let rest = upper.strip_prefix('P').filter(|it| !it.is_empty() && !it.ends_with('T'))?;
-        let (days, time) = rest.split_once('T').unwrap_or((rest, ""));
-        let seconds = seconds(days, &[('D', 86_400.0)])?
-            + seconds(time, &[('H', 3600.0), ('M', 60.0), ('S', 1.0)])?;
-        Some(ShareReset::Ago((seconds * 1000.0) as i64))
+        let duration = iso_duration(value.strip_prefix("by_duration:")?)?;
+        Some(ShareReset::Ago(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)))
     }
-}
-
-/// Adds up numbers with units, which come in this order.
-fn seconds(mut text: &str, units: &[(char, f64)]) -> Option<f64> {
-    let mut sum = 0.0;
-    for (unit, seconds) in units {
-        if let Some((number, rest)) = text.split_once(*unit) {
-            let is_valid = number.chars().all(|c| c.is_ascii_digit() || c == '.' && *unit == 'S');
-            sum += seconds * number.parse::<f64>().ok().filter(|_| is_valid)?;
-            text = rest;
-        }
-    }
-    text.is_empty().then_some(sum)
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::{Acks, AddressFamily, Compression, Isolation, OffsetReset};
+use klog_base::iso_duration;
 
 /// A description of valid values, to follow "must be".
 pub(crate) type Expected = &'static str;
@@ -122,37 +123,10 @@ pub(super) fn offset_reset(text: &str) -> Result<OffsetReset, Expected> {
         "none" | "error" => Ok(OffsetReset::Error),
         other => {
             let duration = other.strip_prefix("by_duration:").ok_or(wanted)?;
-            iso_duration(duration).map(OffsetReset::ByDuration).ok_or(wanted)
+            let duration = iso_duration(duration).filter(|it| it.as_secs() < 1_000_000_000_000);
+            duration.map(OffsetReset::ByDuration).ok_or(wanted)
         }
     }
-}
-
-/// `PnDTnHnMn.nS` as in Java's `Duration.parse`, in lower case and not negative.
-fn iso_duration(text: &str) -> Option<Duration> {
-    let mut rest = text.strip_prefix('p')?;
-    let mut in_time = false;
-    let mut seconds = 0.0f64;
-    let mut parts = 0;
-    while !rest.is_empty() {
-        if let Some(after) = rest.strip_prefix('t') {
-            in_time = true;
-            rest = after;
-            continue;
-        }
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-        let number: f64 = rest[..digits].parse().ok()?;
-        seconds += number
-            * match (in_time, rest.as_bytes()[digits]) {
-                (false, b'd') => 86_400.0,
-                (true, b'h') => 3_600.0,
-                (true, b'm') => 60.0,
-                (true, b's') => 1.0,
-                _ => return None,
-            };
-        parts += 1;
-        rest = &rest[digits + 1..];
-    }
-    (parts > 0 && seconds < 1.0e12).then(|| Duration::from_secs_f64(seconds))
 }
 
 impl std::str::FromStr for Compression {
@@ -204,15 +178,6 @@ impl Compression {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn durations_parse_as_in_java() {
-        assert_eq!(iso_duration("p1dt2h"), Some(Duration::from_secs(93_600)));
-        assert_eq!(iso_duration("pt0.5s"), Some(Duration::from_millis(500)));
-        for bad in ["", "p", "1h", "pt", "pt1d", "p1h", "pt-1s"] {
-            assert_eq!(iso_duration(bad), None, "{bad}");
-        }
-    }
 
     #[test]
     fn levels_are_checked_against_the_codec() {
