@@ -2,6 +2,7 @@
 //! reader for bytes from outside, cheap counters, parallel work, and text for log lines. Pure: no
 //! I/O, no clock, and no allocation sized by a length field.
 
+mod address;
 mod counters;
 mod cursor;
 mod error_code;
@@ -19,6 +20,7 @@ mod topic_groups;
 mod topic_name;
 mod varint;
 
+pub use address::{host_of, host_port, split_host_port};
 pub use counters::{BUCKETS_US, Counter, Durations, Gauge, Histogram, Sharded};
 pub use cursor::{Cursor, CursorError};
 pub use error_code::ErrorCode;
@@ -26,9 +28,7 @@ pub use ids::{
     BrokerId, LeaderEpoch, Millis, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId,
     TopicPartition,
 };
-pub use messages::{
-    count, host_port, millis, quoted, repair_command, shortened, size, with_causes,
-};
+pub use messages::{count, millis, quoted, repair_command, shortened, size, with_causes};
 pub use parallel::{in_parallel, threads_each};
 pub use printable::{escape_for_terminal, escape_json, is_inert, printable, printable_message};
 pub use properties::{Property, parse_properties};

@@ -41,11 +41,6 @@ pub fn quoted(path: impl AsRef<Path>) -> String {
     }
 }
 
-/// An address as `host:port`, with brackets around an IPv6 address.
-pub fn host_port(host: &str, port: impl std::fmt::Display) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
-}
-
 /// A time in ms from a config or a request. A negative one is no time.
 pub fn millis(ms: impl Into<i64>) -> std::time::Duration {
     std::time::Duration::from_millis(ms.into().max(0).unsigned_abs())

@@ -30,13 +30,8 @@ impl Listener {
     pub fn parse(text: &str) -> Result<Listener, InvalidValue> {
         let (name, address) = text.split_once("://").unwrap_or(("PLAINTEXT", text));
         let shape = || format!("{text:?} must look like PLAINTEXT://host:port");
-        let (host, port) = address.rsplit_once(':').ok_or_else(shape)?;
-        let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
-        Ok(Listener {
-            name: name.trim().to_ascii_uppercase(),
-            host: host.into(),
-            port: port.parse().map_err(|_| shape())?,
-        })
+        let (host, port) = klog_base::split_host_port(address).ok_or_else(shape)?;
+        Ok(Listener { name: name.trim().to_ascii_uppercase(), host: host.into(), port })
     }
 
     /// Parses listeners separated by commas.

@@ -189,9 +189,8 @@ async fn open(
 /// The host, without the brackets of IPv6, and the port. A broker chooses its advertised name, so
 /// the name is checked before it becomes part of a request to a proxy.
 fn split(address: &str) -> Option<(&str, u16)> {
-    let (host, port) = address.rsplit_once(':')?;
-    let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+    let (host, port) = klog_base::split_host_port(address)?;
     let is_valid = (1..=255).contains(&host.len())
         && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._:%".contains(&byte));
-    is_valid.then_some((host, port.parse().ok()?))
+    is_valid.then_some((host, port))
 }

@@ -134,7 +134,7 @@ impl LoginProperties<'_> {
     }
 
     pub(crate) fn bootstrap_host(&self) -> &str {
-        self.bootstrap.first().and_then(|it| it.rsplit_once(':')).map_or("", |(host, _)| host)
+        self.bootstrap.first().map_or("", |address| klog_base::host_of(address))
     }
 
     fn url(&self) -> Result<OAuthUrl, LoginFault> {

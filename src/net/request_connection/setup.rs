@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use super::login::Login;
 use super::{AddressFamily, ConnectionError, ConnectionSettings, RequestConnection, frames};
 use crate::{SecurityError, Stream};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, host_of};
 use klog_dial::DialError;
 use klog_wire::Request;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
@@ -141,12 +141,6 @@ async fn greet(
     let settled = versions.finalized_features.iter().find(|f| *f.name == *"transaction.version");
     connection.transaction_version = settled.map_or(0, |feature| feature.max_version_level);
     Ok(connection)
-}
-
-/// The host in `host:port`, without the brackets of an IPv6 address.
-pub(super) fn host_of(address: &str) -> &str {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
-    host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
 }
 
 async fn connect(
