@@ -3,6 +3,7 @@
 //! I/O, no clock, and no allocation sized by a length field.
 
 mod address;
+mod backoff;
 mod counters;
 mod cursor;
 mod error_code;
@@ -21,6 +22,7 @@ mod topic_name;
 mod varint;
 
 pub use address::{host_of, host_port, split_host_port};
+pub use backoff::backoff;
 pub use counters::{BUCKETS_US, Counter, Durations, Gauge, Histogram, Sharded};
 pub use cursor::{Cursor, CursorError};
 pub use error_code::ErrorCode;

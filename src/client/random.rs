@@ -25,9 +25,8 @@ pub(super) fn member_id() -> ByteString {
 /// Doubles `base` per failure, up to `max`, with a jitter of 20 %, so that clients do not retry in
 /// step.
 pub(super) fn backoff(base: Duration, max: Duration, failures: u32) -> Duration {
-    let doubled = base.saturating_mul(1u32.checked_shl(failures.min(30)).unwrap_or(1));
     let factor = 0.8 + 0.4 * f64::from(random_u32()) / f64::from(u32::MAX);
-    doubled.min(max).mul_f64(factor).min(max)
+    klog_base::backoff(base, max, failures).mul_f64(factor).min(max)
 }
 
 #[cfg(test)]

@@ -175,8 +175,8 @@ impl Fetcher {
     }
 
     fn pause(&self, failures: u32) -> Duration {
-        let most = u64::try_from(self.context.config.replica_fetch_backoff_ms).unwrap_or(0);
-        (FIRST_PAUSE * 2_u32.saturating_pow(failures.min(16))).min(Duration::from_millis(most))
+        let longest = klog_base::millis(self.context.config.replica_fetch_backoff_ms);
+        klog_base::backoff(FIRST_PAUSE, longest, failures)
     }
 
     /// The next request; `None` if there is nothing to fetch now. Also returns when a partition may

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::store::ShareCoordinator;
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, backoff};
 use klog_cluster::Peers;
 use klog_partition::Storage;
 use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
@@ -147,7 +147,8 @@ impl StateClient {
         read: impl Fn(R::Response) -> Result<T, ErrorCode>,
     ) -> Result<T, ErrorCode> {
         use ErrorCode::{CoordinatorLoadInProgress, CoordinatorNotAvailable, NotCoordinator};
-        let (deadline, mut pause) = (Instant::now() + PATIENCE, FIRST_PAUSE);
+        let deadline = Instant::now() + PATIENCE;
+        let mut failures = 0;
         loop {
             let attempt = async {
                 let leader =
@@ -179,8 +180,8 @@ impl StateClient {
             if Instant::now() >= deadline || self.storage.tasks.is_stopping() {
                 return Err(CoordinatorNotAvailable);
             }
-            sleep(pause).await;
-            pause = LONGEST_PAUSE.min(pause * 2);
+            sleep(backoff(FIRST_PAUSE, LONGEST_PAUSE, failures)).await;
+            failures += 1;
         }
     }
 

@@ -51,7 +51,7 @@ pub(super) async fn run(replica: TieredReplica) {
                 if failures > QUIET_CONFLICTS && error != RemoteError::Outdated {
                     *tier.stall.lock() = Some(error);
                 }
-                (FIRST_PAUSE * 2_u32.pow(failures.min(16) - 1)).min(interval)
+                klog_base::backoff(FIRST_PAUSE, interval, failures - 1)
             }
         };
         let _ = tokio::time::timeout(pause, tier.wake.notified()).await; // either begins a round

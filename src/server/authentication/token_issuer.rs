@@ -151,7 +151,7 @@ impl TokenIssuer {
     /// Reads the keys at once and then regularly, until the broker stops.
     pub async fn run(self: Arc<Self>) {
         let (first, longest) = self.backoff;
-        let mut backoff = first;
+        let mut failures = 0_u32;
         loop {
             let read = async {
                 let _reading = self.reading.lock().await;
@@ -160,16 +160,15 @@ impl TokenIssuer {
             let read = read.await;
             let pause = match read {
                 Ok(_) => {
-                    backoff = first;
+                    failures = 0;
                     self.refresh
                 }
                 Err(cause) => {
-                    if backoff == first {
+                    if failures == 0 {
                         self.report(&cause);
                     }
-                    let pause = backoff;
-                    backoff = (backoff * 2).min(longest).max(first);
-                    pause
+                    failures = failures.saturating_add(1);
+                    klog_base::backoff(first, longest.max(first), failures - 1)
                 }
             };
             tokio::time::sleep(pause).await;
