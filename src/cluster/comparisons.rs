@@ -271,7 +271,7 @@ async fn apply(
 ) {
     let Some(mut comparison) = elected.open.remove(&broker) else { return };
     let (partition, now) = (elected.partition.clone(), context.os.clock.now());
-    let applied = tokio::task::spawn_blocking(move || {
+    let applied = klog_os::blocking(move || {
         let mut replica = partition.replica();
         let compared = match answer {
             _ if partition.is_deleted() => Ok(Compared::Done),
@@ -306,7 +306,7 @@ async fn lead(context: &Arc<ClusterContext>, done: Vec<Elected>) {
     }
     let partitions = context.partitions.clone();
     let lead = move || done.iter().for_each(|it| partitions.lead(&it.partition, it.epoch));
-    if let Err(error) = tokio::task::spawn_blocking(lead).await {
+    if let Err(error) = klog_os::blocking(lead).await {
         tracing::error!(%error, "bug: ending a comparison panicked");
     }
 }

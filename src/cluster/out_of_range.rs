@@ -65,7 +65,7 @@ pub async fn reset(
             }
         }
     };
-    tokio::task::spawn_blocking(reset).await.unwrap_or(Err(NotReset))
+    klog_os::blocking(reset).await.unwrap_or(Err(NotReset))
 }
 
 /// Lets the replica begin where the leader's local log starts, unless a request fails.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use tokio::task::JoinError;
 
 use super::fetcher::fetch_version;
 use super::fetchers::Fetchers;
@@ -13,6 +14,7 @@ use super::{ClusterContext, PeerError};
 use klog_base::{ErrorCode, Offset, Order as _, with_causes};
 use klog_log::{CopyError, Replacement, SegmentCopy, StorageError};
 use klog_meta::Topic;
+use klog_os::blocking;
 use klog_partition::{DamagedSegment, Partition};
 use klog_wire::Records;
 use klog_wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
@@ -45,7 +47,7 @@ enum RepairError {
     #[error(transparent)]
     Storage(#[from] StorageError),
     #[error("the broker is stopping")]
-    Stopping,
+    Stopping(#[from] JoinError),
 }
 
 /// Repairs segments until the broker stops. Tries again as long as no other replica answers.
@@ -226,10 +228,4 @@ async fn fetch(
         code => return Err(RepairError::Refused(code)),
     }
     Ok(data.and_then(|data| data.records).map(Records::into_bytes).unwrap_or_default())
-}
-
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, RepairError> {
-    tokio::task::spawn_blocking(work).await.map_err(|_| RepairError::Stopping)
 }

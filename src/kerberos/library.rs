@@ -173,7 +173,7 @@ impl LoginThreads {
         work: impl FnOnce() -> Result<T, KerberosError> + Send + 'static,
     ) -> Result<T, KerberosError> {
         let permit = self.0.clone().acquire_owned().await;
-        let running = tokio::task::spawn_blocking(move || {
+        let running = klog_os::blocking(move || {
             let _permit = permit;
             work()
         });

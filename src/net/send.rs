@@ -249,7 +249,7 @@ async fn send_by_sendfile<S: Sink>(out: &mut Output<'_, S>, slice: &FileSlice) -
 async fn load(slice: FileSlice, ahead: usize) {
     if !slice.is_cached() {
         // A failure does no harm: sendfile then waits for the disk.
-        let _ = tokio::task::spawn_blocking(move || slice.load(ahead)).await;
+        let _ = klog_os::blocking(move || slice.load(ahead)).await;
     }
 }
 

@@ -6,6 +6,7 @@
 //!
 //! This module neither retries nor interprets. Errors are returned unchanged.
 
+mod blocking;
 mod deadline;
 mod disk;
 pub mod event_loops;
@@ -20,6 +21,7 @@ mod tasks;
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+pub use blocking::{blocking, in_place};
 pub use deadline::{Deadline, with_alarm, within};
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};

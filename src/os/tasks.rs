@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::StopSignal;
+use crate::blocking::start;
 use crate::event_loops::Seat;
 
 /// A set of tasks. Cheap to clone.
@@ -52,28 +52,8 @@ impl Tasks {
         &self,
         work: W,
     ) -> impl Future<Output = Option<T>> + use<T, W> {
-        let result = Arc::new(Mutex::new(None));
-        let slot = result.clone();
-        let task = self.spawn_blocking(Box::new(move || {
-            let value = work();
-            *slot.lock() = Some(value);
-        }));
-        async move {
-            task.await;
-            result.lock().take()
-        }
-    }
-
-    fn spawn_blocking(
-        &self,
-        work: Box<dyn FnOnce() + Send>,
-    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
-        let task = self.running.spawn_blocking(work);
-        Box::pin(async {
-            if let Err(error) = task.await {
-                tracing::error!(%error, "bug: a task failed");
-            }
-        })
+        let done = start(Some(&self.running), work);
+        async { done.await.inspect_err(|error| tracing::error!(%error, "bug: a task failed")).ok() }
     }
 
     /// Runs `work` on the blocking pool again and again, each time after a pause.

@@ -279,10 +279,8 @@ impl Partition {
         }
         let begin = || {
             let partition = self.clone();
-            tokio::task::spawn_blocking(move || {
-                // Taking the directory offline has logged the error.
-                partition.flushes.run(|| drop(partition.flush_now()));
-            });
+            // Taking the directory offline has logged the error.
+            drop(klog_os::blocking(move || partition.flushes.run(|| drop(partition.flush_now()))));
         };
         match self.flushes.wait(up_to, begin).await {
             true => Ok(()),

@@ -198,7 +198,7 @@ impl<S: Store> Registry<S> {
         let worker = if parses { &self.parsers } else { &self.readers }.reserve(user, 1).await;
         let budget = Arc::new(StepBudget::default());
         let _cancellation = Cancellation(budget.clone());
-        let answer = tokio::task::spawn_blocking(move || {
+        let answer = klog_os::blocking(move || {
             // A client that hangs up frees the worker only when the thread is free.
             let _worker = worker;
             api::answer_within(&state, &request, &*rights, &budget)
@@ -274,7 +274,7 @@ impl<S: Store> Registry<S> {
                 replayed.state.replay(Change::HighestId(start.get().min(1 << 30) as i32));
                 replayed.next = start.get();
             }
-            let replay = tokio::task::spawn_blocking(move || replayed.replay(bytes));
+            let replay = klog_os::blocking(move || replayed.replay(bytes));
             replayed =
                 replay.await.map_err(|error| StoreError::Unreachable(error.to_string()))??;
             if replayed.next == from {

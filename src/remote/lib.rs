@@ -51,13 +51,3 @@ pub use recall::{Recall, RecallError};
 pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
 pub use store::{Condition, Listing, Object, Pending, Store, Version};
 pub use verify::verify_segment;
-
-use tokio::runtime::{Handle, RuntimeFlavor};
-
-/// Runs work that waits for the disk, while other threads take over this thread's tasks.
-fn blocking<T>(work: impl FnOnce() -> T) -> T {
-    match Handle::try_current().map(|handle| handle.runtime_flavor()) {
-        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
-        _ => work(),
-    }
-}

@@ -180,7 +180,7 @@ impl Reader {
                     }
                     let block = self.block(&segment, info).await?;
                     self.blocks.release(&segment.key(info));
-                    let found = super::blocking(|| first_at(&block, timestamp, &offsets));
+                    let found = klog_os::in_place(|| first_at(&block, timestamp, &offsets));
                     let found = found.map_err(|why| segment.folder.damaged(&info.name(), why))?;
                     if found.is_some() {
                         return Ok(found);

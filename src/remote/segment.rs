@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder::document;
 use super::manifest::{PAGE, new_name};
-use super::{Entry, RemoteError, RemoteFolder, blocking};
+use super::{Entry, RemoteError, RemoteFolder};
 use klog_base::{Millis, Offset};
 use klog_log::file_names::LOG_SUFFIX;
 use klog_log::{Upload, file_name, snapshot_entries};
@@ -238,7 +238,8 @@ pub async fn write_segment<F: Future<Output = Result<(), RemoteError>>>(
     let (mut blocks, mut sending) = (Vec::new(), FuturesUnordered::new());
     let mut last_crc = None;
     while rest.len > 0 {
-        let (block, bytes) = blocking(|| cut_block(upload, &mut rest, (end, block_bytes)))?;
+        let (block, bytes) =
+            klog_os::in_place(|| cut_block(upload, &mut rest, (end, block_bytes)))?;
         if rest.len == 0 {
             last_crc = batches(&bytes).last().and_then(|last| last.header?.original_crc());
         }

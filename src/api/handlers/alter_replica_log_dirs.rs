@@ -29,7 +29,7 @@ const MAX_NAME: usize = 255 - ".0123456789abcdef0123456789abcdef-future".len();
 pub fn handle(call: Call<AlterReplicaLogDirsRequest>) -> Reply<AlterReplicaLogDirsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
-        match tokio::task::spawn_blocking(move || move_all(&node, &request)).await {
+        match klog_os::blocking(move || move_all(&node, &request)).await {
             Ok(results) => AlterReplicaLogDirsResponse { results, ..Default::default() },
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),
         }

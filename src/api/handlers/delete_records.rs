@@ -42,7 +42,7 @@ pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> 
     Reply::later(async move {
         delete_in_bucket(&node, &mut request).await;
         let on_leader = node.clone();
-        let deleted = tokio::task::spawn_blocking(move || delete_all(&on_leader, request)).await;
+        let deleted = klog_os::blocking(move || delete_all(&on_leader, request)).await;
         let (mut response, deleted) = match deleted {
             Ok(done) => done,
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),

@@ -23,7 +23,7 @@ use klog_wire::{Fields as _, UnknownTags};
 pub fn handle(call: Call<DescribeLogDirsRequest>) -> Reply<DescribeLogDirsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
-        let describe = tokio::task::spawn_blocking(move || {
+        let describe = klog_os::blocking(move || {
             let failure = node.tiering.as_ref().and_then(|tiering| tiering.failure());
             let losses = request.unknown_tags.klog().map(|_| share_losses(&node).into());
             DescribeLogDirsResponse {

@@ -91,7 +91,7 @@ pub fn handle(call: Call<ListOffsetsRequest>) -> Reply<ListOffsetsResponse> {
         return Reply::ready(look_up(&node, version, request));
     }
     Reply::later(async move {
-        match tokio::task::spawn_blocking(move || look_up(&node, version, request)).await {
+        match klog_os::blocking(move || look_up(&node, version, request)).await {
             Ok(response) => response,
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),
         }
@@ -127,11 +127,10 @@ async fn look_up_in_both_tiers(
     };
     let wanted: HashMap<_, _> = remote_lookups(&node, &request).map(by_id).collect();
     let local = node.clone();
-    let mut response =
-        match tokio::task::spawn_blocking(move || look_up(&local, version, request)).await {
-            Ok(response) => response,
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        };
+    let mut response = match klog_os::blocking(move || look_up(&local, version, request)).await {
+        Ok(response) => response,
+        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    };
     let mut lookups = Vec::new();
     for topic in &mut response.topics {
         for answer in topic.partitions.iter_mut().filter(|answer| answer.error_code == 0) {

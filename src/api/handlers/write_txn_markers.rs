@@ -23,7 +23,7 @@ pub fn handle(call: Call<WriteTxnMarkersRequest>) -> Reply<WriteTxnMarkersRespon
     let Call { node, request, .. } = call;
     // There may be many markers, each of which is a write to a log.
     Reply::later(async move {
-        let written = tokio::task::spawn_blocking(move || write_all(&node, request)).await;
+        let written = klog_os::blocking(move || write_all(&node, request)).await;
         let (mut response, waits) = match written {
             Ok(written) => written,
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),

@@ -32,7 +32,7 @@ impl GroupCoordinator {
     pub async fn remove_offsets_of_deleted_topics(self: &Arc<Self>) {
         let coordinator = self.clone();
         let remove = move || coordinator.remove_deleted_topics_now();
-        if let Err(error) = tokio::task::spawn_blocking(remove).await {
+        if let Err(error) = klog_os::blocking(remove).await {
             tracing::error!(%error, "bug: the removal of deleted topics' offsets panicked");
         }
     }

@@ -159,7 +159,7 @@ impl SharePartition {
             }
             Ok((all, batches.all.last().map_or(last, |batch| batch.last.min(last))))
         };
-        tokio::task::spawn_blocking(read).await.map_err(|error| error.to_string())?
+        klog_os::blocking(read).await.map_err(|error| error.to_string())?
     }
 
     /// As many letters as fit into a batch, and the offset of the last one's record. A letter that is

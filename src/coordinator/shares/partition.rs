@@ -150,8 +150,7 @@ impl SharePartition {
             ShareReset::Ago(ms) => Millis(storage.now().0.saturating_sub(ms).max(0)),
         };
         let find = move || partition.read(|log| log.offset_for_timestamp(since));
-        let found =
-            tokio::task::spawn_blocking(find).await.map_err(|_| ErrorCode::UnknownServerError)?;
+        let found = klog_os::blocking(find).await.map_err(|_| ErrorCode::UnknownServerError)?;
         let (mut found, partition) =
             (found.map_err(|error| error.code())?, &self.leadership.partition);
         if let Some(tiering) = storage.tiering.as_ref().filter(|_| partition.log().is_tiered()) {
@@ -346,7 +345,7 @@ impl SharePartition {
                 let found = shared.read(|log| read::find(log, from, bytes, read_committed));
                 found.map_err(|error| error.code())?.read()
             };
-            let read = tokio::task::spawn_blocking(read).await;
+            let read = klog_os::blocking(read).await;
             let batches = match read.map_err(|_| ErrorCode::UnknownServerError)? {
                 // Retention was faster.
                 Err(ErrorCode::OffsetOutOfRange) => continue,

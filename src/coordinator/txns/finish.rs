@@ -161,7 +161,7 @@ impl TransactionCoordinator {
             let (coordinator, id) = (self.clone(), id.clone());
             let partitions: Vec<TopicPartition> = partitions.cloned().collect();
             let write = move || coordinator.write_markers(&id, marker, partitions.iter());
-            let written = tokio::task::spawn_blocking(write).await;
+            let written = klog_os::blocking(write).await;
             written.unwrap_or(Err(ErrorCode::UnknownServerError))
         }?;
         for records in waits {

@@ -148,7 +148,7 @@ impl OAuthTokens {
 /// The file cannot be read, or is longer.
 pub async fn read_file(path: &Path, most: u64) -> io::Result<Bytes> {
     let path = path.to_owned();
-    let read = tokio::task::spawn_blocking(move || {
+    let read = klog_os::blocking(move || {
         let mut text = Vec::new();
         File::open(path)?.take(most + 1).read_to_end(&mut text)?;
         match text.len() as u64 > most {

@@ -108,7 +108,7 @@ impl Tls {
     /// With a [`SecurityError`] inside, unless the socket failed.
     pub(super) async fn connect(&self, host: &str, stream: TcpStream) -> std::io::Result<Stream> {
         let tls = self.clone();
-        let config = tokio::task::spawn_blocking(move || tls.config()).await??;
+        let config = klog_os::blocking(move || tls.config()).await??;
         let name = ServerName::try_from(host.to_owned())
             .map_err(|_| SecurityError::Settings(format!("{host} is not a valid host name")))?;
         let connecting = TlsConnector::from(config).connect(name, stream);

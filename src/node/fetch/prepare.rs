@@ -43,5 +43,5 @@ pub async fn prepare(node: &Node, todo: Vec<Preparation>) -> bool {
     let has_checks = todo.iter().any(|first| matches!(first, Preparation::Check(..)));
     let _permit = if has_checks { node.check_permits.acquire().await.ok() } else { None };
     let run = move || todo.iter().all(Preparation::run);
-    tokio::task::spawn_blocking(run).await.unwrap_or(false)
+    klog_os::blocking(run).await.unwrap_or(false)
 }

@@ -114,6 +114,6 @@ impl Timer {
             tokio::time::sleep(coarse).await;
         }
         let rest = move || std::thread::sleep(pause.saturating_sub(begun.elapsed()));
-        Ok(tokio::task::spawn_blocking(rest).await?)
+        Ok(crate::blocking(rest).await?)
     }
 }

@@ -85,7 +85,7 @@ async fn run(storage: &Arc<Storage>, partition: &Arc<Partition>, future: &Arc<Fu
     loop {
         let rate = storage.effective_config().move_bytes_per_second;
         let chunk = CHUNK.min(usize::try_from(rate).unwrap_or(CHUNK));
-        let error = match blocking(storage, partition, future, move |storage, partition, future| {
+        let error = match run_step(storage, partition, future, move |storage, partition, future| {
             copy(partition, future, chunk, storage.now())
         })
         .await
@@ -106,7 +106,7 @@ async fn run(storage: &Arc<Storage>, partition: &Arc<Partition>, future: &Arc<Fu
                 let _ = tokio::time::timeout(FOLLOW, changes.changed()).await;
                 continue;
             }
-            Ok(Copied::All) => match blocking(storage, partition, future, finish).await {
+            Ok(Copied::All) => match run_step(storage, partition, future, finish).await {
                 Ok(true) => {
                     tracing::info!(partition = %partition.id, %to, "moved a partition to another log directory");
                     return;
@@ -149,7 +149,7 @@ fn finish(
 }
 
 /// Runs a step on the blocking pool.
-async fn blocking<T: Send + 'static>(
+async fn run_step<T: Send + 'static>(
     storage: &Arc<Storage>,
     partition: &Arc<Partition>,
     future: &Arc<FutureLog>,

@@ -205,14 +205,13 @@ impl TieredReplica {
         let rolled = self.with_log(|replica| replica.log.roll_if_old(now));
         if matches!(rolled, Ok(true)) {
             // Only records on disk are uploaded.
-            tokio::task::block_in_place(|| self.partition.flush_now())
-                .map_err(RemoteError::local)?;
+            klog_os::in_place(|| self.partition.flush_now()).map_err(RemoteError::local)?;
         }
         for _ in 0..UPLOADS_PER_ROUND {
             let start = self.partition.log().start();
             let from = self.open(epoch, false).await?.next_offset(start)?;
             let find = || self.partition.read(|log| log.next_upload(from, now));
-            let found = tokio::task::block_in_place(find).map_err(RemoteError::local)?;
+            let found = klog_os::in_place(find).map_err(RemoteError::local)?;
             // A follower's log may have other records.
             self.check_leads(epoch)?;
             let Some(upload) = found else { return rolled.map(|_| false) };

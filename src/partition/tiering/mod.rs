@@ -374,7 +374,7 @@ impl TieredReplica {
 
     fn crc_at(&self, offset: Offset) -> Result<Option<u32>, RemoteError> {
         let read = || self.partition.read(|log| log.crc_at(offset));
-        tokio::task::block_in_place(read).map_err(RemoteError::local)
+        klog_os::in_place(read).map_err(RemoteError::local)
     }
 
     /// Work on the local log, which may wait for the disk. The folder may belong to another topic
@@ -383,7 +383,7 @@ impl TieredReplica {
         &self,
         work: impl FnOnce(&mut klog_replica::Replica) -> Result<T, E>,
     ) -> Result<T, RemoteError> {
-        tokio::task::block_in_place(|| {
+        klog_os::in_place(|| {
             let mut replica = self.partition.replica();
             if self.partition.is_deleted() || replica.log.is_offline() || !replica.log.is_tiered() {
                 return Err(RemoteError::Outdated);

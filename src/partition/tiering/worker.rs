@@ -72,8 +72,7 @@ impl TieredReplica {
     pub(super) fn delete_local_copies(&self) -> Result<(), RemoteError> {
         let mut deletion = Deletion::from(self.partition.log().start());
         let now = self.tiering.os.clock.now();
-        let done =
-            tokio::task::block_in_place(|| delete_expired(&self.partition, now, &mut deletion));
+        let done = klog_os::in_place(|| delete_expired(&self.partition, now, &mut deletion));
         DeletionReport::new("local retention deleted segments").add(&self.partition.id, &deletion);
         done.map_err(RemoteError::local)
     }

@@ -40,7 +40,7 @@ impl Directory {
     ) -> Pending<T> {
         let (root, path) = (self.root.clone(), path_of(&url));
         Box::pin(async move {
-            let done = tokio::task::spawn_blocking(move || work(&root, &path)).await;
+            let done = klog_os::blocking(move || work(&root, &path)).await;
             done.map_err(|_| RemoteError::Outdated)?.map_err(|error| match error.kind() {
                 ErrorKind::AlreadyExists => RemoteError::Conflict { url: url.to_string() },
                 _ => RemoteError::Store { action, url: url.to_string(), detail: error.to_string() },
