@@ -17,6 +17,7 @@ pub mod sim;
 mod slice;
 mod stop_signal;
 mod tasks;
+mod whole_file;
 
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
@@ -29,6 +30,7 @@ pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
 pub use stop_signal::StopSignal;
 pub use tasks::Tasks;
+pub use whole_file::write_whole_file;
 
 use klog_base::Millis;
 

@@ -2,7 +2,7 @@
 //! updates.
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -134,21 +134,21 @@ fn write(root: &Path, path: &Path, bytes: &[u8], condition: &Condition) -> io::R
     let mut builder = tempfile::Builder::new();
     // The umask decides, as for segments.
     builder.suffix(".tmp").permissions(fs::Permissions::from_mode(0o666));
-    let mut file = builder.tempfile_in(folder)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    let _lock = (*condition != Condition::Always).then(|| lock(folder)).transpose()?;
-    let found = || Ok::<_, io::Error>(unless_absent(root, || read(path))?.map(|it| it.version));
-    let holds = match condition {
-        Condition::Always => true,
-        Condition::Absent => found()?.is_none(),
-        Condition::Matches(version) => found()?.as_ref() == Some(version),
-    };
-    if !holds {
-        return Err(ErrorKind::AlreadyExists.into());
-    }
-    file.persist(path)?;
-    File::open(folder)?.sync_all()?;
+    let (file, next) = builder.tempfile_in(folder)?.into_parts();
+    klog_os::write_whole_file(folder, file, bytes, || {
+        let lock = (*condition != Condition::Always).then(|| lock(folder)).transpose()?;
+        let found = || Ok::<_, io::Error>(unless_absent(root, || read(path))?.map(|it| it.version));
+        let holds = match condition {
+            Condition::Always => true,
+            Condition::Absent => found()?.is_none(),
+            Condition::Matches(version) => found()?.as_ref() == Some(version),
+        };
+        if !holds {
+            return Err(ErrorKind::AlreadyExists.into());
+        }
+        next.persist(path)?;
+        Ok(lock)
+    })?;
     Ok(version_of(path, bytes))
 }
 
