@@ -10,6 +10,7 @@ mod error_code;
 mod ids;
 mod messages;
 mod parallel;
+mod percent;
 mod printable;
 mod properties;
 mod protection;
@@ -32,6 +33,7 @@ pub use ids::{
 };
 pub use messages::{count, millis, quoted, repair_command, shortened, size, with_causes};
 pub use parallel::{in_parallel, threads_each};
+pub use percent::percent_encoded;
 pub use printable::{escape_for_terminal, escape_json, is_inert, printable, printable_message};
 pub use properties::{Property, parse_properties};
 pub use protection::Protection;

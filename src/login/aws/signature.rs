@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use ring::{digest, hmac};
 
-use klog_base::Secret;
+use klog_base::{Secret, percent_encoded};
 use klog_net::Credential;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
@@ -76,13 +76,8 @@ impl Signer<'_> {
 }
 
 pub fn query(fields: &[(&str, String)]) -> String {
-    let encoded = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    let pairs = fields
-        .iter()
-        .map(|(name, value)| format!("{name}={}", String::from_iter(value.bytes().map(encoded))));
+    let pairs =
+        fields.iter().map(|(name, value)| format!("{name}={}", percent_encoded(value, "-._~")));
     Vec::from_iter(pairs).join("&")
 }
 

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::HttpUrl;
 use crate::{Credential, Dialer, HttpError, HttpRequest, SecurityError, Tls};
 use klog_auth::token_lifetime;
-use klog_base::{HIDDEN, Secret};
+use klog_base::{HIDDEN, Secret, percent_encoded};
 
 /// The most characters of a server's error.
 const MAX_SHOWN: usize = 300;
@@ -118,15 +118,5 @@ pub fn token_of(text: &[u8]) -> Option<Secret> {
 
 /// The encoding of HTML forms, in UTF-8.
 pub(super) fn form_encoded(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        match byte {
-            b' ' => encoded.push('+'),
-            byte if byte.is_ascii_alphanumeric() || b"*-._".contains(&byte) => {
-                encoded.push(byte.into());
-            }
-            byte => encoded += &format!("%{byte:02X}"),
-        }
-    }
-    encoded
+    percent_encoded(text, "*-._ ").replace(' ', "+")
 }
