@@ -1,5 +1,6 @@
 //! Busy connections of a thread take turns, with a look at all sockets before each turn. A small
-//! request then waits for one turn, and not for one of each busy connection.
+//! request then waits for one turn, and not for one of each busy connection. This is rule 2 in
+//! [`klog_os::event_loops`].
 
 use std::sync::Arc;
 use std::time::Duration;

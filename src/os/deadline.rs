@@ -3,6 +3,7 @@
 //! Almost every request ends long before its deadline. Setting and removing a timer for each takes
 //! a lock twice, and often a system call. A task in [`with_alarm`] has one timer, which stays set
 //! while later deadlines come and go. In other tasks a deadline has a timer of its own.
+//! Rule 4 in [`event_loops`](crate::event_loops) says how to poll a deadline.
 
 use std::cell::Cell;
 use std::future::poll_fn;

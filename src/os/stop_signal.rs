@@ -1,4 +1,5 @@
-//! A view of a cancellation token for a task that runs thousands of times a second.
+//! A view of a cancellation token for a task that runs thousands of times a second: rule 6 in
+//! [`event_loops`](crate::event_loops).
 
 use std::pin::Pin;
 use std::sync::Arc;

@@ -1,6 +1,7 @@
 //! One client connection. Requests are dispatched in order, and responses are sent in order. While
 //! a response is pending, the next requests are read and served, up to a limit in number and in
-//! bytes; at the limit the socket is not read.
+//! bytes; at the limit the socket is not read. Each `.await` here follows the scheduler's rules in
+//! [`klog_os::event_loops`].
 
 use std::mem::replace;
 use std::pin::pin;

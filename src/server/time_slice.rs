@@ -1,4 +1,5 @@
-//! Time slices: how long one connection is served before others get their turn.
+//! Time slices: how long one connection is served before others get their turn. This is rule 2 in
+//! [`klog_os::event_loops`].
 
 use std::future::{Future, poll_fn};
 use std::mem::take;
