@@ -105,7 +105,12 @@ pub use klog_log as log;
 #[doc(hidden)]
 pub use klog_meta as meta;
 #[doc(hidden)]
-pub use klog_net as net;
+pub mod net {
+    pub use klog_http_client::{HttpAnswer, HttpError, HttpPool, HttpRequest, HttpUrl, PoolError};
+    pub use klog_net::*;
+    pub use klog_oauth::*;
+    pub use klog_tls::read_private_key;
+}
 #[doc(hidden)]
 pub use klog_os as os;
 #[doc(hidden)]

@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 use crate::LoginProperties;
 use crate::source::{Fetched, StoredToken, read_text, unavailable, unusable};
 use klog_base::Secret;
-use klog_net::{TlsSource, read_private_key};
+use klog_net::TlsSource;
+use klog_tls::read_private_key;
 
 pub enum Assertion {
     Stored(StoredToken),

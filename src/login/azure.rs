@@ -8,7 +8,9 @@ use crate::assertion::Assertion;
 use crate::grant::{CLIENT_CREDENTIALS, Grant};
 use crate::properties::{Chosen, LoginFault, LoginProperties, URL};
 use crate::source::{Fetched, StoredToken, machine_token, variable};
-use klog_net::{CredentialSource, Dialer, HttpUrl, OAuthUrl};
+use klog_http_client::HttpUrl;
+use klog_net::{Dialer, OAuthUrl};
+use klog_oauth::CredentialSource;
 
 const AUTHORITY: &str = "https://login.microsoftonline.com";
 const METADATA: &str = "http://169.254.169.254/metadata/identity/oauth2/token";

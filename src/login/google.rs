@@ -18,10 +18,10 @@ use crate::source::{
     variable,
 };
 use klog_base::Secret;
-use klog_net::{
-    Credential, CredentialSource, Dialer, HttpRequest, Tls, TlsSource, TokenEndpoint,
-    read_private_key,
-};
+use klog_http_client::HttpRequest;
+use klog_net::{Dialer, Tls, TlsSource};
+use klog_oauth::{Credential, CredentialSource, TokenEndpoint};
+use klog_tls::read_private_key;
 
 pub const HANDLER: &str = "com.google.cloud.hosted.kafka.auth.GcpLoginCallbackHandler";
 const PRINCIPAL: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";

@@ -5,7 +5,8 @@ use futures_util::future::BoxFuture;
 use crate::assertion::Assertion;
 use crate::source::{Fetched, StoredToken};
 use klog_base::Secret;
-use klog_net::{CredentialSource, Dialer, OAuthSettings};
+use klog_net::{Dialer, OAuthSettings};
+use klog_oauth::CredentialSource;
 
 pub const CLIENT_CREDENTIALS: &str = "client_credentials";
 pub const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";

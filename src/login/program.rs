@@ -11,7 +11,8 @@ use tokio::process::Command;
 use crate::TOKEN_COMMAND;
 use crate::source::{Fetched, MAX_BYTES, bearer, unavailable, unusable};
 use klog_base::Secret;
-use klog_net::{CredentialSource, Dialer, token_of};
+use klog_net::Dialer;
+use klog_oauth::{CredentialSource, token_of};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -12,9 +12,9 @@ use crate::{azure, strimzi};
 use klog_auth::JaasLogin;
 use klog_base::Secret;
 use klog_net::{
-    CredentialSource, OAuthSettings, OAuthTokens, OAuthUrl, RenewingLogin, Security, Tls,
-    TlsSettings, TlsSource, extensions_of, tls_of_issuer,
+    OAuthSettings, OAuthTokens, OAuthUrl, RenewingLogin, Security, Tls, TlsSettings, TlsSource,
 };
+use klog_oauth::{CredentialSource, extensions_of, tls_of_issuer};
 
 /// Amazon's own SASL mechanism.
 pub const AWS_MSK_IAM: &str = "AWS_MSK_IAM";

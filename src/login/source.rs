@@ -12,10 +12,9 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use klog_base::{Secret, decode_properties};
-use klog_net::{
-    Credential, CredentialSource, Dialer, HttpRequest, HttpUrl, OAuthUrl, SecurityError, Tls,
-    TokenEndpoint, read_file, token_of,
-};
+use klog_http_client::{HttpRequest, HttpUrl};
+use klog_net::{Dialer, OAuthUrl, SecurityError, Tls};
+use klog_oauth::{Credential, CredentialSource, TokenEndpoint, read_file, token_of};
 
 /// A longer file or output holds no credentials.
 pub const MAX_BYTES: u64 = 1 << 20;

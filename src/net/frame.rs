@@ -12,6 +12,7 @@ use tokio::net::TcpStream;
 
 use super::memory_pool::{MemoryPool, PooledBytes, UNCOUNTED_BYTES};
 use klog_os::within;
+use klog_tls::other_protocol;
 
 const LENGTH: usize = 4;
 /// The least that one read asks for. A batch of 16 KiB, the default size of producers, arrives with
@@ -69,16 +70,6 @@ fn describe_length(announced: i32, max: usize, first: &[u8; 4]) -> String {
     match other_protocol(first) {
         Some(protocol) => format!("the client speaks {protocol}"),
         None => format!("the client announced a request of {announced} bytes; the limit is {max}"),
-    }
-}
-
-/// The protocol that a client speaks instead of Kafka's, as far as four bytes show it.
-pub(super) fn other_protocol(first: &[u8; 4]) -> Option<&'static str> {
-    match first {
-        b"GET " | b"POST" | b"HEAD" | b"PUT " | b"OPTI" | b"DELE" => Some("HTTP"),
-        [0x16, 0x03, ..] => Some("TLS, but this listener is plaintext"),
-        b"SSH-" => Some("SSH"),
-        _ => None,
     }
 }
 

@@ -10,14 +10,12 @@
 //! [`RequestConnection::open`] connects to a broker or a controller, with TLS and SASL as
 //! [`ConnectionSettings::security`] says. Its requests are pipelined.
 //!
-//! [`OAuthTokens`] fetches the tokens for logins with OAUTHBEARER, and [`read_keys`] the keys that
-//! verify them.
+//! Certificates and tokens are off the path of a record, in `klog_tls` and `klog_oauth`. This crate
+//! exports those of their types that its own settings contain.
 
 mod connection_limits;
 mod file_descriptors;
 mod frame;
-mod http_client;
-mod http_pool;
 mod kerberos_login;
 mod link;
 mod listener;
@@ -25,12 +23,9 @@ mod local_host;
 mod log_rate_limiter;
 mod machine;
 mod memory_pool;
-mod oauth;
 mod rate_limiter;
-mod renewing_login;
 mod request_connection;
 mod secure_stream;
-mod security_error;
 mod send;
 mod stream;
 mod tls;
@@ -46,35 +41,28 @@ use tokio::net::TcpStream;
 pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit, LimitReached};
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
 pub use frame::{Frame, FrameError, FrameLimits};
-pub use http_client::{HttpAnswer, HttpError, HttpRequest};
-pub use http_pool::{HttpPool, PoolError};
 pub use kerberos_login::{KerberosExchange, KerberosLogin, KerberosStep};
 pub use klog_dial::{Dialer, TunnelFault};
+pub use klog_oauth::{OAuthSettings, OAuthTokens, OAuthUrl, RenewingLogin};
+pub use klog_tls::{
+    CertificateDetails, ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings,
+    SecurityError, Tls, TlsSettings, TlsSource, TlsVersion,
+};
 pub use link::Link;
 pub use listener::{BindError, Listener, ListenerName};
 pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use machine::{SUSPECT_AFTER, is_machine_gone};
 pub use memory_pool::{MemoryPool, PooledBytes};
-pub use oauth::{
-    HttpUrl, KeysError, OAuthSettings, OAuthTokens, OAuthUrl, TokenEndpoint, extensions_of,
-    read_file, read_keys, tls_of_issuer, token_of, xml_text,
-};
 pub use rate_limiter::ClientRateLimiter;
-pub use renewing_login::{Credential, CredentialSource, RenewingLogin};
 pub use request_connection::{
     AddressFamily, ConnectionError, ConnectionSettings, PendingResponse, RequestConnection,
     Security,
 };
 use secure_stream::SecureStream;
-pub use security_error::SecurityError;
 pub use send::FileSending;
 use stream::Stream;
 use tls::TlsSession;
-pub use tls::{
-    CertificateDetails, ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings, Tls,
-    TlsSettings, TlsSource, TlsVersion, read_private_key,
-};
 pub use turns::take_turn;
 
 use klog_auth::Principal;
@@ -119,8 +107,10 @@ impl Connection {
     pub async fn secure(&mut self, timeout: Duration) -> Result<Principal, HandshakeError> {
         let Encryption::Pending(tls) = &self.encryption else { return Ok(Principal::ANONYMOUS) };
         // On the heap: the handshake needs more memory than all that follows.
-        let session = Box::pin(tls.accept(self.socket(), timeout)).await?;
-        let principal = tls.principal(&session);
+        let handshake =
+            Box::pin(tokio::time::timeout(timeout, TlsSession::accept(tls, self.socket())));
+        let session = handshake.await.unwrap_or(Err(HandshakeError::Slow))?;
+        let principal = tls.owner(session.client_certificate());
         self.encryption = Encryption::Tls(Box::new(session));
         principal
     }

@@ -14,7 +14,7 @@ use super::RemoteError;
 use super::store::{self, Condition, Listing, Pending, Store, Version};
 use klog_base::Order as _;
 use klog_config::{BucketUrl, RemoteConfig};
-use klog_net::Dialer;
+use klog_dial::Dialer;
 
 const FORMAT: u32 = 1;
 /// klog's folders are not nested deeper.

@@ -7,13 +7,15 @@
 pub use tracing::*;
 
 /// The start of a module's path, and the start of its logger's name. The first match counts.
-const PREFIXES: [(&str, &str); 15] = [
+const PREFIXES: [(&str, &str); 17] = [
     ("klog_cli::", "klog::"),
     ("klog_node::produce", "klog::api::handlers::produce"),
     ("klog_node::quorum_api", "klog::api::handlers::quorum_api"),
     ("klog_node", "klog::api"),
     ("klog_partition::partitions::standing", "klog::partition::partitions::damaged_replica"),
     ("klog_partition::partitions::unopened", "klog::partition::partitions::lost_replica"),
+    ("klog_oauth", "klog::net::oauth"),
+    ("klog_tls", "klog::net::tls"),
     // The engines of commands log under the names of their commands.
     ("klog_joining::join", "klog::cmd::serve::neighbours"),
     ("klog_joining", "klog::cmd::serve"),

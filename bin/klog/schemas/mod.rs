@@ -111,7 +111,7 @@ pub fn no_registry(purpose: &str) -> anyhow::Error {
 /// Adds a hint to an error of a registry.
 pub fn explain(error: RegistryError) -> anyhow::Error {
     let hint = match &error {
-        RegistryError::Unreachable { cause: klog_net::HttpError::Insecure(_), .. } => {
+        RegistryError::Unreachable { cause: klog_http_client::HttpError::Insecure(_), .. } => {
             "-X schema.registry.ssl.ca.location=FILE trusts the registry's CA"
         }
         RegistryError::Unreachable { .. } | RegistryError::Foreign { .. } => {

@@ -13,7 +13,7 @@ use super::roles::{IamRole, Sts};
 use crate::program::{output, shell};
 use crate::source::{Fetched, StoredToken, ask_machine, http_url, time_until, unusable, variable};
 use klog_base::Secret;
-use klog_net::Credential;
+use klog_oauth::Credential;
 
 const KEY_PARTS: [&str; 3] = ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"];
 /// The settings of profiles whose sessions only Amazon's command line can read.

@@ -6,7 +6,9 @@ use super::signature::Signer;
 use super::{is_region, keys};
 use crate::source::{Fetched, StoredToken, http_url, unusable, variable};
 use klog_base::Secret;
-use klog_net::{Credential, Dialer, HttpRequest, HttpUrl, Tls, TokenEndpoint, xml_text};
+use klog_http_client::{HttpRequest, HttpUrl};
+use klog_net::{Dialer, Tls};
+use klog_oauth::{Credential, TokenEndpoint, xml_text};
 
 /// The default of Amazon's library, which policies may name. MSK refuses to renew a login whose
 /// session name has changed.

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use ring::{digest, hmac};
 
 use klog_base::{Secret, percent_encoded};
-use klog_net::Credential;
+use klog_oauth::Credential;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 

@@ -11,9 +11,9 @@ use tokio::io::AsyncReadExt;
 
 use super::{CloseSignal, ConnectionError, InFlightQueue, UNANSWERED_ID};
 use crate::SecurityError;
-use crate::security_error::explain;
 use crate::stream::ReadHalf;
 use klog_os::{StopSignal, with_alarm, within};
+use klog_tls::explain;
 use klog_wire::{Encoder, Piece, Request, decode_response_header, encode_request_header};
 
 /// Buffer space to reserve when no frame is partly read.

@@ -8,10 +8,10 @@ use tokio::time::Instant;
 
 use super::writer::Writer;
 use super::{ConnectionError, RequestConnection};
-use crate::oauth::without_secrets;
 use crate::{KerberosLogin, KerberosStep, RenewingLogin, Security, SecurityError};
 use klog_auth::{GSSAPI, SaslClient, SaslCredentials, SaslMechanism};
 use klog_base::{ErrorCode, Secret, host_of};
+use klog_oauth::without_secrets;
 use klog_wire::SecretBytes;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use klog_wire::sasl_handshake::SaslHandshakeRequest;

@@ -129,7 +129,9 @@ async fn greet(
         None => Stream::Plain(stream),
         Some(tls) => {
             let secured = tls.connect(host_of(address), stream).await;
-            secured.map_err(|cause| ConnectionError::insecure(address, cause))?
+            Stream::Tls(Box::new(
+                secured.map_err(|cause| ConnectionError::insecure(address, cause))?,
+            ))
         }
     };
     let connection = Arc::new(RequestConnection::start(stream, address.to_owned(), settings));

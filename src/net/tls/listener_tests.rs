@@ -12,11 +12,12 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::*;
-use crate::stream::{ReadHalf, WriteHalf};
+use crate::stream::{ReadHalf, Stream, WriteHalf};
 use crate::{Connection, ConnectionLimits, FileSending, FrameLimits, Listener, MemoryPool};
 use klog_auth::{Principal, PrincipalRules};
 use klog_base::Millis;
 use klog_os::Chunk;
+use klog_tls::{ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings};
 
 const SECOND: Duration = Duration::from_secs(10);
 
@@ -60,7 +61,7 @@ async fn accept(
 
 async fn open(tls: &Tls, address: std::net::SocketAddr) -> std::io::Result<(ReadHalf, WriteHalf)> {
     let socket = TcpStream::connect(address).await?;
-    Ok(tls.connect("localhost", socket).await?.into_split())
+    Ok(Stream::Tls(Box::new(tls.connect("localhost", socket).await?)).into_split())
 }
 
 fn limits(memory: &MemoryPool) -> FrameLimits<'_> {
@@ -246,10 +247,9 @@ async fn key_exchange(offered: &[&'static dyn SupportedKxGroup]) -> (NamedGroup,
     let (address, accepted) = accept(settings(secret(&server), None)).await;
     let mut roots = rustls::RootCertStore::empty();
     roots.add(ca.certificate.clone()).unwrap();
-    let provider = CryptoProvider {
-        kx_groups: offered.to_vec(),
-        ..crate::tls::context::provider(&[]).unwrap()
-    };
+    #[allow(deprecated)]
+    let provider =
+        CryptoProvider { kx_groups: offered.to_vec(), ..rustls::crypto::ring::default_provider() };
     let config = rustls::ClientConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .unwrap()

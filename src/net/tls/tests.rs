@@ -11,8 +11,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use super::*;
+use crate::{SecurityError, Tls, TlsSettings, TlsSource};
 use klog_base::Secret;
+use klog_tls::explain;
 
 /// A key with its certificate.
 struct Pair {
@@ -103,8 +104,8 @@ async fn connect(
         }
     };
     let read = async {
-        let (mut read, _write) = tls.connect(host, client).await?.into_split();
-        read.read_u8().await.map_err(|cause| explain(cause, false)).map(drop)
+        let mut stream = tls.connect(host, client).await?;
+        stream.read_u8().await.map_err(|cause| explain(cause, false)).map(drop)
     };
     let (_, result): (_, std::io::Result<()>) = tokio::join!(serve, read);
     result.map_err(|cause| SecurityError::within(&cause).expect("a security error").clone())
@@ -234,27 +235,4 @@ async fn renewed_files_are_read_without_a_restart() {
     connect(&tls, "localhost", &server, None).await.unwrap();
     write("half a file", 10);
     connect(&tls, "localhost", &server, None).await.expect("the last valid file counts");
-}
-
-#[test]
-fn pem_is_read_in_every_form_that_people_store() {
-    let pair = ca("Test CA");
-    let pem = pair.pem() + &pair.key.serialize_pem();
-    for text in [
-        pem.clone(),
-        pem.replace('\n', "\r\n"),
-        pem.replace('\n', " "),
-        pem.replace('\n', "\\n"),
-        pem.replace('\n', ""),
-        format!("subject=CN = Test CA\n\n{pem}"),
-    ] {
-        let contents = pem::read(&text, None).unwrap();
-        assert_eq!(contents.all_certificates().collect::<Vec<_>>(), [&pair.certificate], "{text}");
-        assert_eq!(contents.keys[0].secret_der(), pair.key.serialized_der());
-    }
-    let key = pair.key.serialize_pem();
-    let damaged = key.replace("-----END", "*-----END");
-    let fault = pem::read(&damaged, None).err().unwrap();
-    assert_eq!(fault.to_string(), "its base64 text is damaged");
-    assert!(pem::read(&key[..key.len() / 2], None).is_err());
 }

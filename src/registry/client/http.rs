@@ -10,7 +10,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::settings::{Settings, parse_url};
-use klog_net::{HttpAnswer, HttpError, HttpRequest};
+use klog_http_client::{HttpAnswer, HttpError, HttpRequest};
 use klog_schema::InvalidSchema;
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";

@@ -6,7 +6,9 @@ use percent_encoding::percent_decode_str;
 
 use klog_auth::{SaslCredentials, SaslMechanism};
 use klog_base::Secret;
-use klog_net::{Dialer, HttpUrl, OAuthUrl, Tls};
+use klog_dial::Dialer;
+use klog_http_client::{HttpUrl, OAuthUrl};
+use klog_tls::Tls;
 
 const PREFIX: &str = "schema.registry.";
 

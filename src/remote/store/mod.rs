@@ -14,7 +14,7 @@ use futures_util::future::BoxFuture;
 
 use super::RemoteError;
 use klog_config::{BucketUrl, RemoteConfig};
-use klog_net::Dialer;
+use klog_dial::Dialer;
 
 /// No object of klog is larger.
 const MAX_OBJECT_BYTES: u64 = 1 << 30;

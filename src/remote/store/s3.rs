@@ -22,7 +22,9 @@ use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Versio
 use crate::RemoteError;
 use klog_base::shortened;
 use klog_config::{BucketUrl, RemoteConfig};
-use klog_net::{Dialer, HttpPool, PoolError, Tls, TlsSettings};
+use klog_dial::Dialer;
+use klog_http_client::{HttpPool, PoolError};
+use klog_tls::{Tls, TlsSettings};
 
 /// The variables by which AWS gives a pod or a container its role.
 const ROLE_VARIABLES: [(&str, Key); 6] = [
@@ -72,7 +74,10 @@ impl S3 {
         }
         let endpoint = config.endpoint.clone().or_else(|| variable("AWS_ENDPOINT_URL_S3"));
         if let Some(endpoint) = endpoint.or_else(|| variable("AWS_ENDPOINT_URL")) {
-            if !matches!(klog_net::OAuthUrl::parse(&endpoint), Ok(klog_net::OAuthUrl::Http(_))) {
+            if !matches!(
+                klog_http_client::OAuthUrl::parse(&endpoint),
+                Ok(klog_http_client::OAuthUrl::Http(_))
+            ) {
                 let endpoint = klog_base::unless_secret("endpoint", &endpoint);
                 return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
             }

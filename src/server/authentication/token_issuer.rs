@@ -12,7 +12,8 @@ use tokio::sync::Mutex;
 use klog_auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
 use klog_base::Millis;
 use klog_config::SecurityConfig;
-use klog_net::{KeysError, OAuthUrl, Tls, read_keys, tls_of_issuer};
+use klog_net::{OAuthUrl, Tls};
+use klog_oauth::{KeysError, read_keys, tls_of_issuer};
 
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const ISSUER: &str = "sasl.oauthbearer.expected.issuer";

@@ -2,8 +2,9 @@ use hyper::StatusCode;
 
 use super::OAuthUrl;
 use super::tokens::read_file;
-use crate::{HttpError, HttpRequest, Tls};
 use klog_auth::{IssuerKeys, IssuerKeysFault};
+use klog_http_client::{HttpError, HttpRequest};
+use klog_tls::Tls;
 
 /// The longest file with keys.
 const MAX_BYTES: u64 = 1 << 20;

@@ -4,13 +4,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use hyper::{Method, StatusCode};
+use hyper::StatusCode;
 use serde_json::Value;
 
-use super::HttpUrl;
-use crate::{Credential, Dialer, HttpError, HttpRequest, SecurityError, Tls};
+use crate::Credential;
 use klog_auth::token_lifetime;
-use klog_base::{HIDDEN, Secret, percent_encoded};
+use klog_base::{HIDDEN, Secret};
+use klog_dial::Dialer;
+use klog_http_client::{HttpError, HttpRequest, HttpUrl, form_encoded};
+use klog_tls::{SecurityError, Tls};
 
 /// The most characters of a server's error.
 const MAX_SHOWN: usize = 300;
@@ -72,19 +74,6 @@ impl TokenEndpoint<'_> {
     }
 }
 
-impl HttpRequest {
-    /// A POST of an HTML form, without its empty fields.
-    pub fn form(fields: &[(&str, &str)], dialer: &Dialer) -> HttpRequest {
-        let mut form = String::new();
-        for (name, value) in fields.iter().filter(|(_, value)| !value.is_empty()) {
-            let separator = if form.is_empty() { "" } else { "&" };
-            form += &format!("{separator}{name}={}", form_encoded(value));
-        }
-        let body = Some(("application/x-www-form-urlencoded", form));
-        HttpRequest { method: Method::POST, body, dialer: dialer.clone(), ..Default::default() }
-    }
-}
-
 /// The code and the description in an error of OAuth, or of AWS.
 fn reason(body: &str) -> Option<String> {
     let json: Value = serde_json::from_str(body).unwrap_or_default();
@@ -101,7 +90,7 @@ pub fn xml_text<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// A server's words, for an error.
-pub(crate) fn without_secrets(text: &str, secrets: &[&str]) -> String {
+pub fn without_secrets(text: &str, secrets: &[&str]) -> String {
     let mut text = text.to_owned();
     for secret in secrets.iter().filter(|secret| !secret.is_empty()) {
         text = text.replace(secret, HIDDEN).replace(&form_encoded(secret), HIDDEN);
@@ -114,9 +103,4 @@ pub fn token_of(text: &[u8]) -> Option<Secret> {
     let text = std::str::from_utf8(text).ok()?.trim_start_matches('\u{feff}').trim();
     let is_token = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
     is_token.then(|| Secret::new(text))
-}
-
-/// The encoding of HTML forms, in UTF-8.
-pub(super) fn form_encoded(text: &str) -> String {
-    percent_encoded(text, "*-._ ").replace(' ', "+")
 }

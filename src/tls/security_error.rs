@@ -9,7 +9,7 @@ use rustls::{AlertDescription, CertificateError, PeerIncompatible};
 use klog_auth::{SaslError, SaslMechanism};
 
 /// Why a connection could not be encrypted or authenticated: the cause within the `io::Error` of a
-/// [`ConnectionError`](super::ConnectionError).
+/// `ConnectionError`.
 #[derive(Debug, Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum SecurityError {
@@ -23,24 +23,20 @@ pub enum SecurityError {
     #[error("the listener does not speak TLS")]
     NotTls,
     /// The connection ended during the handshake, as plaintext listeners do.
-    #[error(
-        "the broker closed the connection during the TLS handshake; a plaintext listener does that"
-    )]
+    #[error("{}", self.about("broker"))]
     ClosedInHandshake,
-    #[error(
-        "the broker's certificate was issued by {issuer}, which is not among the {trusted} trusted CAs"
-    )]
+    #[error("{}", self.about("broker"))]
     UnknownIssuer { issuer: String, trusted: usize },
-    #[error("the broker's certificate is for {}, not for {host}", if names.is_empty() { "no name" } else { names })]
+    #[error("{}", self.about("broker"))]
     WrongName { host: String, names: String },
-    #[error("the broker's certificate is only valid {0}")]
+    #[error("{}", self.about("broker"))]
     NotValidNow(String),
-    #[error("the broker's certificate is not valid: {0}")]
+    #[error("{}", self.about("broker"))]
     BadCertificate(String),
     /// The broker ended the handshake with an alert.
-    #[error("the broker refused the TLS connection: {0}")]
+    #[error("{}", self.about("broker"))]
     RefusedByBroker(String),
-    #[error("the broker wants a certificate from the client")]
+    #[error("{}", self.about("broker"))]
     ClientCertificateWanted,
     #[error("the TLS handshake failed: {0}")]
     Handshake(String),
@@ -57,7 +53,7 @@ pub enum SecurityError {
     /// A file, a variable or a program has no credentials for the login.
     #[error("no credentials from {origin}: {detail}")]
     Credentials { origin: String, detail: String, may_recover: bool },
-    /// The refusal of a login with [`Security::cloud`](crate::Security::cloud).
+    /// The refusal of a login with `Security::cloud`.
     #[error("the broker refused the login with {mechanism}: {message}")]
     CloudLoginRefused { mechanism: &'static str, message: String },
     /// The client has no ticket for the broker, or the broker refuses it.
@@ -83,6 +79,30 @@ impl SecurityError {
     /// The security error within an `io::Error`, if there is one.
     pub fn within(error: &io::Error) -> Option<&SecurityError> {
         error.get_ref()?.downcast_ref()
+    }
+
+    /// The message, with `peer` as the word for the other side of TLS.
+    #[doc(hidden)]
+    pub fn about(&self, peer: &str) -> String {
+        use SecurityError as E;
+        let certificate = format!("the {peer}'s certificate");
+        match self {
+            E::ClosedInHandshake => format!(
+                "the {peer} closed the connection during the TLS handshake; a plaintext listener does that"
+            ),
+            E::UnknownIssuer { issuer, trusted } => format!(
+                "{certificate} was issued by {issuer}, which is not among the {trusted} trusted CAs"
+            ),
+            E::WrongName { host, names } => {
+                let names = if names.is_empty() { "no name" } else { names };
+                format!("{certificate} is for {names}, not for {host}")
+            }
+            E::NotValidNow(bounds) => format!("{certificate} is only valid {bounds}"),
+            E::BadCertificate(fault) => format!("{certificate} is not valid: {fault}"),
+            E::RefusedByBroker(why) => format!("the {peer} refused the TLS connection: {why}"),
+            E::ClientCertificateWanted => format!("the {peer} wants a certificate from the client"),
+            other => other.to_string(),
+        }
     }
 
     /// Whether the same attempt may succeed later without a change of settings or certificates.
@@ -113,7 +133,7 @@ pub(super) fn refuse(error: SecurityError) -> rustls::Error {
 }
 
 /// Explains an error of a TLS stream. Other errors stay as they are.
-pub(super) fn explain(error: io::Error, in_handshake: bool) -> io::Error {
+pub fn explain(error: io::Error, in_handshake: bool) -> io::Error {
     use io::ErrorKind as Kind;
     let Some(cause) = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>())
     else {
@@ -139,7 +159,7 @@ pub(super) fn explain(error: io::Error, in_handshake: bool) -> io::Error {
             PeerIncompatible::ServerDoesNotSupportTls12Or13
             | PeerIncompatible::ServerTlsVersionIsDisabledByOurConfig,
         ) => SecurityError::Handshake(
-            "the broker supports none of the allowed versions of TLS".to_owned(),
+            "the other side supports none of the allowed versions of TLS".to_owned(),
         ),
         other => SecurityError::Handshake(other.to_string()),
     };

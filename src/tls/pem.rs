@@ -65,3 +65,35 @@ fn decrypt(der: &[u8], password: &Secret) -> Result<PrivateKeyDer<'static>, Stor
     let key = encrypted.decrypt(password.expose()).map_err(|_| StoreFault::KeyPassword)?;
     private_key(key.as_bytes().to_vec())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pem_is_read_in_every_form_that_people_store() {
+        let pair = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        let pem = pair.cert.pem() + &pair.signing_key.serialize_pem();
+        for text in [
+            pem.clone(),
+            pem.replace('\n', "\r\n"),
+            pem.replace('\n', " "),
+            pem.replace('\n', "\\n"),
+            pem.replace('\n', ""),
+            format!("subject=CN = Test CA\n\n{pem}"),
+        ] {
+            let contents = read(&text, None).unwrap();
+            assert_eq!(
+                contents.all_certificates().collect::<Vec<_>>(),
+                [pair.cert.der()],
+                "{text}"
+            );
+            assert_eq!(contents.keys[0].secret_der(), pair.signing_key.serialized_der());
+        }
+        let key = pair.signing_key.serialize_pem();
+        let damaged = key.replace("-----END", "*-----END");
+        let fault = read(&damaged, None).err().unwrap();
+        assert_eq!(fault.to_string(), "its base64 text is damaged");
+        assert!(read(&key[..key.len() / 2], None).is_err());
+    }
+}

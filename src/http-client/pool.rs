@@ -1,25 +1,20 @@
-//! Sends many requests to few HTTP servers, over connections that stay open. Answers are bounded in
-//! bytes and time, and redirects are not followed.
+//! Sends many requests to few HTTP servers, over connections that stay open.
 
-use std::future::poll_fn;
-use std::pin::{Pin, pin};
-use std::sync::Arc;
+use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use hyper::body::Body;
-use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::{HOST, HeaderValue};
 use hyper::{Request, Response, Uri};
-use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
-use tokio_util::io::{InspectReader, InspectWriter};
 
-use super::http_client::connect;
-use super::{Dialer, HttpUrl, OAuthUrl, Tls};
-use klog_base::with_causes;
+use crate::connection::Connection;
+use crate::{HttpError, HttpUrl, OAuthUrl};
+use klog_dial::Dialer;
+use klog_tls::Tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// An exchange fails once it moves fewer bytes within this time. A slow link is no failure.
@@ -28,8 +23,6 @@ const LEAST_PROGRESS_BYTES: u64 = 32 << 10;
 /// S3 closes connections that were idle for a little longer.
 const MAX_IDLE: Duration = Duration::from_secs(15);
 const MAX_IDLE_CONNECTIONS: usize = 32;
-/// Beyond this, memory is allocated only for bytes that have arrived.
-const TRUSTED_LENGTH: u64 = 8 << 20;
 
 /// Why a request has no answer.
 #[derive(Debug, thiserror::Error)]
@@ -44,13 +37,6 @@ pub enum PoolError {
     TimedOut,
     #[error("the answer is too long")]
     TooLong,
-}
-
-#[derive(Debug)]
-struct Connection<B> {
-    requests: SendRequest<B>,
-    /// Counts both directions.
-    moved_bytes: Arc<AtomicU64>,
 }
 
 #[derive(Debug)]
@@ -97,33 +83,22 @@ where
             Some(connection) => connection,
             None => self.open(&url).await?,
         };
-        let exchange = self.exchange(&mut connection.requests, request);
-        let response = while_moving(&connection.moved_bytes, TIMEOUT, exchange).await??;
+        let moved_bytes = connection.moved_bytes.clone();
+        let exchange = async {
+            connection.requests.ready().await?;
+            connection.exchange(request, self.max_body_bytes as usize).await
+        };
+        let response =
+            while_moving(&moved_bytes, TIMEOUT, exchange).await?.map_err(|error| match error {
+                HttpError::Protocol(cause) => PoolError::Interrupted(cause),
+                HttpError::TooLong { .. } => PoolError::TooLong,
+                other => PoolError::Interrupted(other.to_string()),
+            })?;
         let mut idle = self.idle.lock();
         if idle.len() < MAX_IDLE_CONNECTIONS {
             idle.push(IdleConnection { origin, since: Instant::now(), connection });
         }
         Ok(response)
-    }
-
-    async fn exchange(
-        &self,
-        requests: &mut SendRequest<B>,
-        request: Request<B>,
-    ) -> Result<Response<Bytes>, PoolError> {
-        requests.ready().await.map_err(interrupted)?;
-        let (head, mut body) =
-            requests.send_request(request).await.map_err(interrupted)?.into_parts();
-        let mut all =
-            BytesMut::with_capacity(body.size_hint().lower().min(TRUSTED_LENGTH) as usize);
-        while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
-            let Ok(data) = frame.map_err(interrupted)?.into_data() else { continue };
-            if (all.len() + data.len()) as u64 > self.max_body_bytes {
-                return Err(PoolError::TooLong);
-            }
-            all.extend_from_slice(&data);
-        }
-        Ok(Response::from_parts(head, all.freeze()))
     }
 
     fn take_idle(&self, origin: &str) -> Option<Connection<B>> {
@@ -135,24 +110,10 @@ where
 
     async fn open(&self, url: &HttpUrl) -> Result<Connection<B>, PoolError> {
         let failed = |why: String| PoolError::Connect(format!("{}:{}: {why}", url.host, url.port));
-        let stream = timeout(CONNECT_TIMEOUT, connect(url, &self.tls, &self.dialer)).await;
-        let stream = stream.map_err(|_| failed("cannot connect within 5 s".to_owned()))?;
-        let (read, write) = stream.map_err(|error| failed(error.to_string()))?.into_inner();
-        let moved_bytes = Arc::new(AtomicU64::new(0));
-        let counter = moved_bytes.clone();
-        let count = move |bytes: &[u8]| _ = counter.fetch_add(bytes.len() as u64, Relaxed);
-        let (read, write) =
-            (InspectReader::new(read, count.clone()), InspectWriter::new(write, count));
-        let stream = TokioIo::new(tokio::io::join(read, write));
-        let (requests, connection) = http1::handshake(stream).await.map_err(interrupted)?;
-        // Ends when `requests` is dropped. An error is also that of the request.
-        tokio::spawn(async move { drop(connection.await) });
-        Ok(Connection { requests, moved_bytes })
+        let opened = timeout(CONNECT_TIMEOUT, Connection::open(url, &self.tls, &self.dialer)).await;
+        let opened = opened.map_err(|_| failed("cannot connect within 5 s".to_owned()))?;
+        opened.map_err(|error| failed(error.to_string()))
     }
-}
-
-fn interrupted(error: hyper::Error) -> PoolError {
-    PoolError::Interrupted(with_causes(&error))
 }
 
 /// Waits for `work` as long as the counter of bytes rises in each period.
@@ -174,6 +135,7 @@ async fn while_moving<T>(
 
 #[cfg(test)]
 mod tests {
+    use std::future::poll_fn;
     use std::task::Poll;
 
     use super::*;

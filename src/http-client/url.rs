@@ -1,4 +1,4 @@
-//! The addresses of tokens and keys.
+//! The addresses of pages, and of files that may take their place.
 
 use std::fmt;
 use std::net::IpAddr;

@@ -14,10 +14,13 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
 use super::OAuthUrl;
-use super::endpoint::{TokenEndpoint, form_encoded, token_of};
-use crate::{Credential, CredentialSource, Dialer, HttpRequest, RenewingLogin, SecurityError, Tls};
+use super::endpoint::{TokenEndpoint, token_of};
+use crate::{Credential, CredentialSource, RenewingLogin};
 use klog_auth::{SaslCredentials, SaslMechanism};
 use klog_base::Secret;
+use klog_dial::Dialer;
+use klog_http_client::{HttpRequest, form_encoded};
+use klog_tls::{SecurityError, Tls};
 
 /// A longer token fits into no message of a login.
 const MAX_TOKEN_BYTES: u64 = 256 << 10;
@@ -106,7 +109,8 @@ impl CredentialSource for OAuthSettings {
 #[derive(Clone)]
 pub struct OAuthTokens {
     settings: Arc<OAuthSettings>,
-    pub(crate) login: RenewingLogin,
+    #[doc(hidden)]
+    pub login: RenewingLogin,
 }
 
 /// Without the token.

@@ -1,8 +1,8 @@
 //! The options of a JAAS line with `OAuthBearerLoginModule`, as Java's clients and brokers have them.
 
 use super::{OAuthSettings, OAuthUrl};
-use crate::{Tls, TlsSettings, TlsSource};
 use klog_auth::JaasLogin;
+use klog_tls::{Tls, TlsSettings, TlsSource};
 
 /// The options that add a name and a value to the login.
 const EXTENSION: &str = "extension_";

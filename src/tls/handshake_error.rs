@@ -3,7 +3,6 @@ use std::io;
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 
 use super::certificate::describe_fault;
-use crate::frame::other_protocol;
 
 /// Why the TLS handshake with a client failed.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +35,16 @@ impl From<io::Error> for HandshakeError {
             Ok(inner) => HandshakeError::Tls(inner),
             Err(error) => HandshakeError::Socket(error),
         }
+    }
+}
+
+/// The protocol that a client speaks instead of Kafka's, as far as four bytes show it.
+pub fn other_protocol(first: &[u8; 4]) -> Option<&'static str> {
+    match first {
+        b"GET " | b"POST" | b"HEAD" | b"PUT " | b"OPTI" | b"DELE" => Some("HTTP"),
+        [0x16, 0x03, ..] => Some("TLS, but this listener is plaintext"),
+        b"SSH-" => Some("SSH"),
+        _ => None,
     }
 }
 

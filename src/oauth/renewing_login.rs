@@ -9,9 +9,10 @@ use futures_util::future::BoxFuture;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::{Dialer, SecurityError};
 use klog_auth::SaslMechanism;
 use klog_base::Secret;
+use klog_dial::Dialer;
+use klog_tls::SecurityError;
 
 /// The part of its lifetime for which a credential is used before the client asks for another one.
 const FRESH: f64 = 0.8;
@@ -54,18 +55,20 @@ pub trait CredentialSource: Send + Sync {
 /// A login with credentials that expire. Clones share the current credential.
 #[derive(Clone)]
 pub struct RenewingLogin {
-    pub(crate) source: Arc<dyn CredentialSource>,
-    pub(crate) extensions: Vec<(String, String)>,
+    #[doc(hidden)]
+    pub source: Arc<dyn CredentialSource>,
+    #[doc(hidden)]
+    pub extensions: Vec<(String, String)>,
     /// Locked during a fetch: others wait for the same credential.
     pub(crate) current: Arc<Mutex<Option<Lease>>>,
 }
 
 /// A credential in use.
 #[derive(Clone)]
-pub(crate) struct Lease {
-    pub(crate) credential: Arc<Credential>,
+pub struct Lease {
+    pub credential: Arc<Credential>,
     /// Whether a login with the credential has succeeded.
-    pub(crate) was_accepted: Arc<AtomicBool>,
+    pub was_accepted: Arc<AtomicBool>,
     pub(crate) renew_at: Instant,
     pub(crate) expires_at: Instant,
 }
@@ -83,7 +86,8 @@ impl RenewingLogin {
     }
 
     /// A credential that is still valid for a while.
-    pub(crate) async fn lease(&self, dialer: &Dialer) -> Result<Lease, SecurityError> {
+    #[doc(hidden)]
+    pub async fn lease(&self, dialer: &Dialer) -> Result<Lease, SecurityError> {
         let mut current = self.current.lock().await;
         let asked_at = Instant::now();
         if let Some(lease) = current.as_ref().filter(|lease| asked_at < lease.renew_at) {
@@ -101,7 +105,8 @@ impl RenewingLogin {
     }
 
     /// Fetches the next credential in the background if the current one is old.
-    pub(crate) fn prepare(&self, dialer: &Dialer) {
+    #[doc(hidden)]
+    pub fn prepare(&self, dialer: &Dialer) {
         let is_old = |it: &Lease| (it.renew_at..it.expires_at).contains(&Instant::now());
         // A locked credential is being fetched.
         if self.current.try_lock().is_ok_and(|current| current.as_ref().is_some_and(is_old)) {
@@ -111,7 +116,8 @@ impl RenewingLogin {
     }
 
     /// Forgets a credential that a broker has refused, unless the next one is there or on its way.
-    pub(crate) fn discard(&self, refused: &Lease) {
+    #[doc(hidden)]
+    pub fn discard(&self, refused: &Lease) {
         if let Ok(mut current) = self.current.try_lock() {
             current.take_if(|it| Arc::ptr_eq(&it.credential, &refused.credential));
         }

@@ -2,23 +2,20 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rustls::ServerConfig;
-use rustls::crypto::CryptoProvider;
+use rustls::crypto::{CryptoProvider, SupportedKxGroup};
 use rustls::pki_types::CertificateDer;
-use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ClientHello, WebPkiClientVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConnection, Connection, ServerConnection};
-use tokio::net::TcpStream;
 
 use super::certificate::CertificateDetails;
 use super::client_verifier::ClientVerifier;
 use super::files::{FileVersions, versions};
-use super::session::{ServerConfigs, TlsSession};
 use super::{HandshakeError, Tls, TlsSettings, context};
 use crate::SecurityError;
 use crate::security_error::explain;
@@ -59,7 +56,9 @@ pub struct ListenerTls {
 }
 
 struct Loaded {
-    configs: ServerConfigs,
+    config: Arc<ServerConfig>,
+    /// The same with only the fast key exchanges.
+    fast: Arc<ServerConfig>,
     certificate: CertificateDetails,
     files: FileVersions,
 }
@@ -84,7 +83,7 @@ impl ListenerTls {
 
     /// The settings for the next connection, for a server that performs the handshake itself.
     pub fn config(&self) -> Arc<ServerConfig> {
-        self.current.load().configs.all.clone()
+        self.current.load().config.clone()
     }
 
     /// The details of the certificate in use.
@@ -144,15 +143,13 @@ impl ListenerTls {
         }
     }
 
-    /// Performs the handshake with a client.
-    pub(crate) async fn accept(
-        &self,
-        socket: &TcpStream,
-        timeout: Duration,
-    ) -> Result<TlsSession, HandshakeError> {
-        let configs = self.current.load().configs.clone();
-        let handshake = TlsSession::accept(&configs, socket);
-        tokio::time::timeout(timeout, handshake).await.unwrap_or(Err(HandshakeError::Slow))
+    /// The settings for a client: with the fast key exchanges, if it offers one of them.
+    pub fn config_for(&self, hello: &ClientHello<'_>) -> Arc<ServerConfig> {
+        let current = self.current.load();
+        let offered = hello.named_groups().unwrap_or_default();
+        let is_offered = |group: &&dyn SupportedKxGroup| offered.contains(&group.name());
+        let is_fast = context::FAST_KEY_EXCHANGES.iter().any(is_offered);
+        if is_fast { current.fast.clone() } else { current.config.clone() }
     }
 
     /// Shakes hands in memory with a client that connects to `host`. Returns the client's principal.
@@ -175,12 +172,7 @@ impl ListenerTls {
         self.owner(certificate).map_err(|cause| cause.to_string())
     }
 
-    /// The owner of a client's certificate.
-    pub(crate) fn principal(&self, session: &TlsSession) -> Result<Principal, HandshakeError> {
-        self.owner(session.client_certificate())
-    }
-
-    /// As [`Self::principal`], for a handshake that has verified the certificate elsewhere.
+    /// The owner of a client's certificate, which a handshake has verified.
     pub fn owner(
         &self,
         certificate: Option<CertificateDer<'_>>,
@@ -257,7 +249,7 @@ impl Loaded {
             kx_groups: context::FAST_KEY_EXCHANGES.to_vec(),
             ..(*provider).clone()
         };
-        let configs = ServerConfigs { fast: config(Arc::new(fast))?, all: config(provider)? };
-        Ok(Loaded { configs, certificate, files })
+        let fast = config(Arc::new(fast))?;
+        Ok(Loaded { config: config(provider)?, fast, certificate, files })
     }
 }
