@@ -8,11 +8,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hyper::Request;
 use hyper::body::Incoming;
-use hyper::header::{CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
@@ -23,7 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsAcceptor;
 
-use super::connection::PageBody;
+use super::connection::response;
 use super::request::{ApiRequest, Memory};
 use super::{Page, Server};
 
@@ -55,30 +54,22 @@ impl Server {
     pub async fn serve_api(self, api: Arc<impl Api>) {
         let (mut connections, memory) = (JoinSet::new(), Arc::new(Memory::new()));
         loop {
-            tokio::select! {
-                Some(_) = connections.join_next() => {}
-                accepted = self.socket.accept() => match accepted {
-                    Ok((stream, peer)) => {
-                        let Some(permit) = api.admit(peer) else { continue };
-                        let time = api.login_time().unwrap_or(IDLE_TIME);
-                        let (deadline, watched) = watch::channel(Instant::now() + time);
-                        let client = Client { peer, certificate: None, memory: memory.clone(), deadline };
-                        let api = api.clone();
-                        connections.spawn(async move {
-                            tokio::select! {
-                                () = client.serve(stream, api) => {}
-                                () = until(watched) => tracing::debug!(%peer, "closed a slow or idle HTTP connection"),
-                            }
-                            drop(permit);
-                        });
-                    }
-                    Err(error) => {
-                        // Usually the process is out of descriptors; a pause lets connections close.
-                        tracing::debug!(%error, "cannot accept an HTTP connection; retrying");
-                        tokio::time::sleep(Duration::from_millis(50)).await;
-                    }
-                },
-            }
+            let (stream, peer) = tokio::select! {
+                Some(_) = connections.join_next() => continue,
+                accepted = self.accept() => accepted,
+            };
+            let Some(permit) = api.admit(peer) else { continue };
+            let time = api.login_time().unwrap_or(IDLE_TIME);
+            let (deadline, watched) = watch::channel(Instant::now() + time);
+            let client = Client { peer, certificate: None, memory: memory.clone(), deadline };
+            let api = api.clone();
+            connections.spawn(async move {
+                tokio::select! {
+                    () = client.serve(stream, api) => {}
+                    () = until(watched) => tracing::debug!(%peer, "closed a slow or idle HTTP connection"),
+                }
+                drop(permit);
+            });
         }
     }
 }
@@ -128,7 +119,7 @@ impl Client {
                 if request.user.is_some() {
                     request.deadline.send_replace(Instant::now() + IDLE_TIME);
                 }
-                Ok::<_, Infallible>(response(page))
+                Ok::<_, Infallible>(response(page, "Basic realm=\"klog\""))
             }
         };
         let served = http1::Builder::new()
@@ -143,15 +134,4 @@ impl Client {
             let _ = served.await;
         }
     }
-}
-
-fn response(page: Page) -> Response<PageBody> {
-    let mut response = Response::new(PageBody(Some(page.text)));
-    *response.status_mut() = StatusCode::from_u16(page.status).unwrap_or_default();
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(page.content_type));
-    if page.status == 401 {
-        headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"klog\""));
-    }
-    response
 }

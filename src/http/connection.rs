@@ -127,15 +127,22 @@ async fn answer<S: PageSource>(
         }
         _ => Page::plain(405, "only GET and HEAD are supported"),
     };
+    let mut response = response(page, "Bearer");
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    if response.status() == StatusCode::METHOD_NOT_ALLOWED {
+        response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET, HEAD"));
+    }
+    response
+}
+
+/// `challenge` tells a client that gets the status 401 how to log in.
+pub fn response(page: Page, challenge: &'static str) -> Response<PageBody> {
     let mut response = Response::new(PageBody(Some(page.text)));
     *response.status_mut() = StatusCode::from_u16(page.status).unwrap_or_default();
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(page.content_type));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    match page.status {
-        401 => drop(headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))),
-        405 => drop(headers.insert(ALLOW, HeaderValue::from_static("GET, HEAD"))),
-        _ => {}
+    if page.status == 401 {
+        headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
     }
     response
 }
@@ -158,7 +165,7 @@ async fn drain(stream: &mut (impl AsyncRead + Unpin), mut most: usize) {
 }
 
 /// The body of a response, in one piece.
-pub struct PageBody(pub Option<Bytes>);
+pub struct PageBody(Option<Bytes>);
 
 impl Body for PageBody {
     type Data = Bytes;

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use rustls::ServerConfig;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
@@ -105,29 +105,31 @@ impl Server {
         let mut connections = JoinSet::new();
         let mut by_age: VecDeque<AbortHandle> = VecDeque::new();
         loop {
-            let accepted = tokio::select! {
+            let (stream, _) = tokio::select! {
                 () = stop.cancelled() => return,
-                accepted = self.socket.accept() => accepted,
+                accepted = self.accept() => accepted,
             };
             while connections.try_join_next().is_some() {}
             by_age.retain(|connection| !connection.is_finished());
-            match accepted {
-                Ok((stream, _)) => {
-                    if by_age.len() >= CONNECTIONS
-                        && let Some(oldest) = by_age.pop_front()
-                    {
-                        oldest.abort();
-                    }
-                    let config = tls.as_ref().map(|config| config());
-                    let served = connection::serve(stream, config, pages.clone());
-                    by_age.push_back(connections.spawn(served));
-                }
-                Err(error) => {
-                    // Usually the process is out of descriptors; a pause lets connections close.
-                    tracing::debug!(%error, "cannot accept an HTTP connection; retrying");
-                    tokio::time::sleep(Duration::from_millis(50)).await;
-                }
+            if by_age.len() >= CONNECTIONS
+                && let Some(oldest) = by_age.pop_front()
+            {
+                oldest.abort();
             }
+            let config = tls.as_ref().map(|config| config());
+            let served = connection::serve(stream, config, pages.clone());
+            by_age.push_back(connections.spawn(served));
+        }
+    }
+
+    async fn accept(&self) -> (TcpStream, SocketAddr) {
+        loop {
+            match self.socket.accept().await {
+                Ok(accepted) => return accepted,
+                Err(error) => tracing::debug!(%error, "cannot accept an HTTP connection; retrying"),
+            }
+            // Usually the process is out of descriptors; a pause lets connections close.
+            tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 }
