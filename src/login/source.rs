@@ -33,6 +33,7 @@ pub fn unavailable(origin: impl Display, detail: impl Display) -> SecurityError 
     SecurityError::Credentials { origin, detail, may_recover: true }
 }
 
+/// The value of an environment variable, unless it is empty.
 pub fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().map(|it| it.trim().to_owned()).filter(|it| !it.is_empty())
 }

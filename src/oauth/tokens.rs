@@ -152,15 +152,20 @@ impl OAuthTokens {
 /// The file cannot be read, or is longer.
 pub async fn read_file(path: &Path, most: u64) -> io::Result<Bytes> {
     let path = path.to_owned();
-    let read = klog_os::blocking(move || {
-        let mut text = Vec::new();
-        File::open(path)?.take(most + 1).read_to_end(&mut text)?;
-        match text.len() as u64 > most {
-            true => Err(io::Error::other("the file is too long")),
-            false => Ok(text.into()),
-        }
-    });
-    read.await?
+    klog_os::blocking(move || read_file_now(&path, most)).await?
+}
+
+/// As [`read_file`], but blocks.
+///
+/// # Errors
+/// The file cannot be read, or is longer.
+pub fn read_file_now(path: &Path, most: u64) -> io::Result<Bytes> {
+    let mut text = Vec::new();
+    File::open(path)?.take(most + 1).read_to_end(&mut text)?;
+    if text.len() as u64 > most {
+        return Err(io::Error::other("the file is too long"));
+    }
+    Ok(text.into())
 }
 
 #[cfg(test)]

@@ -15,9 +15,11 @@ use crate::source::{Fetched, StoredToken, ask_machine, http_url, time_until, unu
 use klog_base::Secret;
 use klog_oauth::Credential;
 
-const KEY_PARTS: [&str; 3] = ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"];
+pub const KEY_PARTS: [&str; 3] =
+    ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"];
 /// The settings of profiles whose sessions only Amazon's command line can read.
 const SIGN_ON: [&str; 4] = ["sso_session", "sso_start_url", "login_session", "mfa_serial"];
+const WEB_IDENTITY: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 const MAX_CHAINED_ROLES: usize = 8;
 const NO_KEY: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; klog.machine.role=true uses the role of this machine or container";
 
@@ -33,19 +35,21 @@ impl KeyChain<'_> {
         if variable("AWS_ACCESS_KEY_ID").is_some() {
             return of_variables();
         }
-        if let Some(file) = variable("AWS_WEB_IDENTITY_TOKEN_FILE") {
-            let lacking = || unusable("AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN is not set");
-            let arn = variable("AWS_ROLE_ARN").ok_or_else(lacking)?;
-            let role =
-                IamRole { arn, session_name: variable("AWS_ROLE_SESSION_NAME"), external_id: None };
-            return self.sts.assume_with_web_identity(&role, file).await;
+        let has_web_identity = variable(WEB_IDENTITY).is_some();
+        match chosen_profile(&self.profiles).filter(|_| !has_web_identity) {
+            Some(name) => self.of_profile(&name, 0).await,
+            None => self.of_own_role().await,
         }
-        let mut signs = [KEY_PARTS[0], "role_arn", "credential_process"].into_iter().chain(SIGN_ON);
-        let has_default = signs.any(|key| self.profiles.get("default", key).is_some());
-        match AwsProfiles::selected().as_deref().or(has_default.then_some("default")) {
-            Some(name) => self.of_profile(name, 0).await,
-            None => self.of_machine().await,
-        }
+    }
+
+    /// The role of the pod, or else of the container or the instance.
+    pub async fn of_own_role(&self) -> Fetched {
+        let Some(file) = variable(WEB_IDENTITY) else { return self.of_machine().await };
+        let lacking = || unusable(WEB_IDENTITY, "AWS_ROLE_ARN is not set");
+        let arn = variable("AWS_ROLE_ARN").ok_or_else(lacking)?;
+        let role =
+            IamRole { arn, session_name: variable("AWS_ROLE_SESSION_NAME"), external_id: None };
+        self.sts.assume_with_web_identity(&role, file).await
     }
 
     /// `depth` counts the profiles whose `source_profile` has led here.
@@ -131,6 +135,13 @@ impl KeyChain<'_> {
         let answer = ask_machine(Method::GET, &url(&format!("{ROLES}{role}"))?, header).await?;
         of_json("this machine", answer.as_bytes())
     }
+}
+
+/// The selected profile, or `default` if it leads to a key.
+pub fn chosen_profile(profiles: &AwsProfiles) -> Option<String> {
+    let mut signs = [KEY_PARTS[0], "role_arn", "credential_process"].into_iter().chain(SIGN_ON);
+    let has_default = signs.any(|key| profiles.get("default", key).is_some());
+    AwsProfiles::selected().or_else(|| has_default.then(|| "default".to_owned()))
 }
 
 fn of_variables() -> Fetched {

@@ -1,5 +1,6 @@
 //! Amazon MSK with IAM: each login is a request for `kafka-cluster:Connect`, signed with an access key.
 
+pub mod bucket;
 mod keys;
 mod profiles;
 mod roles;
@@ -27,6 +28,9 @@ use signature::{Signer, query};
 pub const HANDLER: &str = "software.amazon.msk.auth.iam.IAMClientCallbackHandler";
 pub const TOKEN_HANDLER: &str = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";
 const AGENT: &str = concat!("klog/", env!("CARGO_PKG_VERSION"));
+/// The default of Amazon's library, which policies may name. MSK refuses to renew a login whose
+/// session name has changed.
+const SESSION_NAME: &str = "aws-msk-iam-auth";
 /// Any other option of Amazon's is refused: it might choose another identity.
 const OPTIONS: &str = "awsProfileName awsRoleArn awsRoleSessionName awsRoleExternalId awsStsRegion \
     awsRoleAccessKeyId awsRoleSecretAccessKey awsRoleSessionToken awsShouldUseFips \
@@ -104,7 +108,14 @@ impl IamLogin {
             self.bootstrap_region.clone().or(of_variables).or(of_profile)
         });
         let region = self.sts_region.as_deref().or(region.as_deref());
-        let sts = Sts { region, uses_fips: self.uses_fips, tls: &self.tls, dialer };
+        let sts = Sts {
+            region,
+            uses_fips: self.uses_fips,
+            other_url: variable("AWS_ENDPOINT_URL"),
+            session_name: SESSION_NAME,
+            tls: &self.tls,
+            dialer,
+        };
         let chain = KeyChain { profiles, sts, may_ask_machine: self.may_ask_machine };
         let key = match (&self.role_key, &self.profile) {
             (Some(key), _) => key.clone(),

@@ -1,6 +1,10 @@
 //! Reads `~/.aws/config` and `~/.aws/credentials`.
 
-use crate::source::{Fetched, configured_path, read_text};
+use std::path::Path;
+
+use crate::source::{Fetched, MAX_BYTES, configured_path, unavailable, unusable};
+use klog_base::decode_properties;
+use klog_oauth::read_file_now;
 
 /// Profile, key and value of each line; later ones win.
 #[derive(Default)]
@@ -8,13 +12,17 @@ pub struct AwsProfiles(Vec<[String; 3]>);
 
 impl AwsProfiles {
     pub async fn read() -> Fetched<AwsProfiles> {
+        klog_os::blocking(AwsProfiles::read_now).await.map_err(|it| unavailable("AWS", it))?
+    }
+
+    pub fn read_now() -> Fetched<AwsProfiles> {
         let mut profiles = AwsProfiles::default();
         for (variable, default) in [
             ("AWS_CONFIG_FILE", ".aws/config"),
             ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials"),
         ] {
             if let Some(path) = configured_path(variable, default).filter(|path| path.exists()) {
-                profiles.add(&read_text(&path).await?);
+                profiles.add_file(&path)?;
             }
         }
         Ok(profiles)
@@ -24,6 +32,12 @@ impl AwsProfiles {
     pub fn selected() -> Option<String> {
         let set = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         set("AWS_PROFILE").or(set("AWS_DEFAULT_PROFILE"))
+    }
+
+    pub fn add_file(&mut self, path: &Path) -> Fetched<()> {
+        let bytes = read_file_now(path, MAX_BYTES).map_err(|it| unavailable(path.display(), it))?;
+        self.add(&decode_properties(&bytes).map_err(|it| unusable(path.display(), it))?);
+        Ok(())
     }
 
     fn add(&mut self, text: &str) {

@@ -10,10 +10,6 @@ use klog_http_client::{HttpRequest, HttpUrl};
 use klog_net::{Dialer, Tls};
 use klog_oauth::{Credential, TokenEndpoint, xml_text};
 
-/// The default of Amazon's library, which policies may name. MSK refuses to renew a login whose
-/// session name has changed.
-const SESSION_NAME: &str = "aws-msk-iam-auth";
-
 pub struct IamRole {
     pub arn: String,
     pub session_name: Option<String>,
@@ -23,6 +19,10 @@ pub struct IamRole {
 pub struct Sts<'a> {
     pub region: Option<&'a str>,
     pub uses_fips: bool,
+    /// Takes the place of Amazon's URL, unless `AWS_ENDPOINT_URL_STS` does.
+    pub other_url: Option<String>,
+    /// For roles without a session name of their own.
+    pub session_name: &'static str,
     pub tls: &'a Tls,
     pub dialer: &'a Dialer,
 }
@@ -46,7 +46,8 @@ impl Sts<'_> {
     }
 
     fn request(&self, action: &str, role: &IamRole, more: (&str, &str)) -> HttpRequest {
-        let session = ("RoleSessionName", role.session_name.as_deref().unwrap_or(SESSION_NAME));
+        let session =
+            ("RoleSessionName", role.session_name.as_deref().unwrap_or(self.session_name));
         let fields =
             [("Action", action), ("Version", "2011-06-15"), ("RoleArn", &role.arn), session, more];
         let headers = vec![("accept", Secret::new("text/xml"))];
@@ -63,7 +64,7 @@ impl Sts<'_> {
         // GovCloud has only endpoints with FIPS, under the usual names.
         let fips = if self.uses_fips && !region.starts_with("us-gov-") { "-fips" } else { "" };
         let country = if region.starts_with("cn-") { ".cn" } else { "" };
-        let url = variable("AWS_ENDPOINT_URL_STS").or_else(|| variable("AWS_ENDPOINT_URL"));
+        let url = variable("AWS_ENDPOINT_URL_STS").or_else(|| self.other_url.clone());
         let url =
             url.unwrap_or_else(|| format!("https://sts{fips}.{region}.amazonaws.com{country}"));
         Ok((http_url("AWS_ENDPOINT_URL_STS", &url)?, region))

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key, Checksum};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody,
     HttpResponse, HttpService,
@@ -17,24 +17,15 @@ use object_store::{
     UpdateVersion,
 };
 
-use super::credentials::CredentialsFile;
+use super::credentials::{self, header_text};
 use super::{Condition, Listing, MAX_OBJECT_BYTES, Object, Pending, Store, Version};
 use crate::RemoteError;
 use klog_base::shortened;
 use klog_config::{BucketUrl, RemoteConfig};
 use klog_dial::Dialer;
 use klog_http_client::{HttpPool, PoolError};
-use klog_tls::{Tls, TlsSettings};
-
-/// The variables by which AWS gives a pod or a container its role.
-const ROLE_VARIABLES: [(&str, Key); 6] = [
-    ("AWS_WEB_IDENTITY_TOKEN_FILE", Key::WebIdentityTokenFile),
-    ("AWS_ROLE_ARN", Key::RoleArn),
-    ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", Key::ContainerCredentialsRelativeUri),
-    ("AWS_CONTAINER_CREDENTIALS_FULL_URI", Key::ContainerCredentialsFullUri),
-    ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", Key::ContainerAuthorizationTokenFile),
-    ("AWS_EC2_METADATA_SERVICE_ENDPOINT", Key::MetadataEndpoint),
-];
+use klog_login::variable;
+use klog_tls::Tls;
 
 #[derive(Debug)]
 pub struct S3 {
@@ -58,18 +49,17 @@ impl S3 {
             retry_timeout: Duration::from_secs(20),
             ..RetryConfig::default()
         };
-        let tls = Tls::new(TlsSettings::default());
-        let pool = |dialer| Arc::new(HttpPool::new(tls.clone(), dialer, MAX_OBJECT_BYTES));
-        let connector = Connector { bucket: pool(dialer.clone()), roles: pool(Dialer::default()) };
+        let pool = HttpPool::new(Tls::default(), dialer.clone(), MAX_OBJECT_BYTES);
         let mut builder = AmazonS3Builder::new()
             .with_bucket_name(bucket)
             .with_retry(retry)
             .with_allow_http(true)
             // A bucket with Object Lock refuses a write without a checksum.
             .with_checksum_algorithm(Checksum::SHA256)
-            .with_http_connector(connector);
+            .with_http_connector(Connector(Arc::new(pool)));
         let region = config.region.clone().or_else(|| variable("AWS_REGION"));
-        if let Some(region) = region.or_else(|| variable("AWS_DEFAULT_REGION")) {
+        let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
+        if let Some(region) = &region {
             builder = builder.with_region(header_text("the region", region).map_err(refuse)?);
         }
         let endpoint = config.endpoint.clone().or_else(|| variable("AWS_ENDPOINT_URL_S3"));
@@ -83,7 +73,8 @@ impl S3 {
             }
             builder = builder.with_endpoint(endpoint);
         }
-        let builder = with_credentials(builder, config).map_err(refuse)?;
+        let keys = credentials::choose(config, region, dialer).map_err(refuse)?;
+        let builder = builder.with_credentials(keys);
         let build = |builder: AmazonS3Builder| {
             builder.build().map(Arc::new).map_err(|error| refuse(error.to_string()))
         };
@@ -93,56 +84,6 @@ impl S3 {
             strips_quotes: AtomicBool::new(false),
         })
     }
-}
-
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().map(|it| it.trim().to_owned()).filter(|it| !it.is_empty())
-}
-
-/// `object_store` panics on a value that no header can hold.
-fn header_text(what: &str, text: String) -> Result<String, String> {
-    let is_valid = text.bytes().all(|byte| byte.is_ascii_graphic());
-    is_valid.then_some(text).ok_or_else(|| format!("{what} has spaces or other invalid characters"))
-}
-
-/// Without keys `object_store` asks the cloud's metadata address, which needs the operator's consent.
-fn with_credentials(
-    mut builder: AmazonS3Builder,
-    config: &RemoteConfig,
-) -> Result<AmazonS3Builder, String> {
-    if config.machine_role {
-        for (name, key) in ROLE_VARIABLES {
-            if let Some(value) = variable(name) {
-                builder = builder.with_config(key, value);
-            }
-        }
-        return Ok(builder);
-    }
-    let has_keys = config.access_key_id.is_some() || variable("AWS_ACCESS_KEY_ID").is_some();
-    let named = variable("AWS_SHARED_CREDENTIALS_FILE").filter(|_| !has_keys).map(Into::into);
-    if let Some(path) = config.credentials_file.clone().or(named) {
-        let profile = variable("AWS_PROFILE").unwrap_or_else(|| "default".into());
-        return Ok(builder.with_credentials(Arc::new(CredentialsFile::open(path, profile)?)));
-    }
-    let (id, secret, token) = match (&config.access_key_id, &config.secret_access_key) {
-        (Some(id), Some(secret)) => (Some(id.clone()), Some(secret.expose().to_owned()), None),
-        _ => (
-            variable("AWS_ACCESS_KEY_ID"),
-            variable("AWS_SECRET_ACCESS_KEY"),
-            variable("AWS_SESSION_TOKEN"),
-        ),
-    };
-    let Some((id, secret)) = id.zip(secret) else {
-        return Err("there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
-             klog.remote.access.key.id and klog.remote.secret.access.key, or klog.remote.credentials.file, or \
-             klog.remote.machine.role=true"
-            .to_owned());
-    };
-    if let Some(token) = token {
-        builder = builder.with_token(header_text("AWS_SESSION_TOKEN", token)?);
-    }
-    let id = header_text("the id of the access key", id)?;
-    Ok(builder.with_access_key_id(id).with_secret_access_key(secret))
 }
 
 /// The store's own code and message, if its answer has them.
@@ -254,12 +195,7 @@ impl Store for S3 {
 }
 
 #[derive(Clone, Debug)]
-struct Connector {
-    bucket: Arc<HttpPool<HttpRequestBody>>,
-    /// For the unsigned requests that fetch credentials. Through a proxy, a metadata service would
-    /// hand out the role of the proxy's machine.
-    roles: Arc<HttpPool<HttpRequestBody>>,
-}
+struct Connector(Arc<HttpPool<HttpRequestBody>>);
 
 impl HttpConnector for Connector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
@@ -270,10 +206,7 @@ impl HttpConnector for Connector {
 #[async_trait::async_trait]
 impl HttpService for Connector {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let authorization = request.headers().get("authorization");
-        let is_signed = authorization.is_some_and(|it| it.as_bytes().starts_with(b"AWS4-"));
-        let pool = if is_signed { &self.bucket } else { &self.roles };
-        let response = pool.send(request).await.map_err(|error| {
+        let response = self.0.send(request).await.map_err(|error| {
             let kind = match error {
                 PoolError::Connect(_) => HttpErrorKind::Connect,
                 // A repeated conditional write fails, and the caller then reads the object again.

@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
+use std::path::Path;
+use std::sync::mpsc::Receiver;
 
 use harness::tiered::*;
 use harness::wait::until;
@@ -135,8 +137,8 @@ fn lost_folder_keeps_the_records_in_the_bucket() {
 }
 
 /// One server on loopback plays the cloud's metadata service and a bucket that refuses everything.
-#[test]
-fn role_of_the_machine_is_used_only_on_request() {
+/// Returns its address, and the heads of its requests.
+fn cloud() -> (SocketAddr, Receiver<String>) {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let (address, (heard, requests)) = (server.local_addr().unwrap(), std::sync::mpsc::channel());
     std::thread::spawn(move || {
@@ -158,19 +160,40 @@ fn role_of_the_machine_is_used_only_on_request() {
             .unwrap();
         }
     });
-    let dump = |options: &[&str]| {
-        let mut command = harness::checkout::klog();
-        command.env_clear().args(["dump-segment", "s3://b/klog"]).args(options);
-        for variable in ["AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT"] {
-            command.env(variable, format!("http://{address}"));
-        }
-        harness::process::run(&mut command, b"", harness::wait::PATIENCE).stderr
-    };
-    assert!(dump(&[]).contains("there are no credentials"));
+    (address, requests)
+}
+
+/// The errors of a command that lists the bucket.
+fn dump(cloud: SocketAddr, home: &Path, options: &[&str]) -> String {
+    let mut command = harness::checkout::klog();
+    command.env_clear().env("HOME", home).args(["dump-segment", "s3://b/klog"]).args(options);
+    for variable in ["AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT"] {
+        command.env(variable, format!("http://{cloud}"));
+    }
+    harness::process::run(&mut command, b"", harness::wait::PATIENCE).stderr
+}
+
+#[test]
+fn role_of_the_machine_is_used_only_on_request() {
+    let (address, requests) = cloud();
+    let home = tempfile::tempdir().unwrap();
+    assert!(dump(address, home.path(), &[]).contains("there are no credentials"));
     assert_eq!(requests.try_iter().count(), 0);
-    let said = dump(&["--set", "klog.remote.machine.role=true"]);
+    let said = dump(address, home.path(), &["--set", "klog.remote.machine.role=true"]);
     assert!(said.contains("cannot list s3://b/klog: AccessDenied: no"), "{said}");
     assert!(requests.try_iter().last().unwrap().contains("Credential=ROLEKEY/"));
+}
+
+#[test]
+fn profile_in_the_home_gives_a_bucket_its_key() {
+    let (address, requests) = cloud();
+    let home = tempfile::tempdir().unwrap();
+    let profile = "[default]\naws_access_key_id: HOMEKEY\naws_secret_access_key: s\n";
+    fs::create_dir(home.path().join(".aws")).unwrap();
+    fs::write(home.path().join(".aws/credentials"), profile).unwrap();
+    let said = dump(address, home.path(), &[]);
+    assert!(said.contains("cannot list s3://b/klog: AccessDenied: no"), "{said}");
+    assert!(requests.try_iter().all(|head| head.contains("Credential=HOMEKEY/")));
 }
 
 #[test]
@@ -178,7 +201,7 @@ fn damaged_object_is_reported_and_never_served() {
     let (mut nodes, _) = with_records(100);
     nodes.kill(1);
     let blocks = logs_below(&bucket(&nodes));
-    let change = |path: &std::path::Path, at: usize| {
+    let change = |path: &Path, at: usize| {
         let mut bytes = fs::read(path).unwrap();
         bytes[at] ^= 1;
         fs::write(path, bytes).unwrap();
@@ -221,7 +244,11 @@ fn bad_settings_are_refused_with_their_reason() {
     let nodes = harness::nodes::Nodes::new();
     let refusal = |line: &str| {
         let mut command = harness::checkout::klog();
-        command.env_clear().current_dir(nodes.path("")).args(line.split(' '));
+        command
+            .env_clear()
+            .env("HOME", nodes.path(""))
+            .current_dir(nodes.path(""))
+            .args(line.split(' '));
         let finished = harness::process::run(&mut command, b"", harness::wait::PATIENCE);
         assert!(!finished.ok, "{line}");
         finished.stderr
