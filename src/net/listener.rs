@@ -11,9 +11,9 @@ use tokio::net::TcpListener;
 
 use super::connection_limits::ConnectionLimits;
 use super::log_rate_limiter::LogRateLimiter;
-use super::tls::ListenerTls;
 use super::{Connection, Encryption};
 use klog_base::Order as _;
+use klog_tls::ListenerTls;
 
 /// Attempts to find a port that is free on all addresses of a host.
 const FREE_PORT_TRIES: usize = 20;

@@ -32,9 +32,8 @@ fn store(pair: &Pair) -> String {
 }
 
 fn settings(identity: TlsSource, client_ca: Option<&Pair>) -> ListenerTlsSettings {
-    let trusted = client_ca.iter().map(|ca| ca.source()).collect();
     ListenerTlsSettings {
-        common: TlsSettings { identity: vec![identity], trusted, ..TlsSettings::default() },
+        common: with(trusting(client_ca.as_slice()), |it| it.identity = vec![identity]),
         client_auth: if client_ca.is_some() { ClientAuth::Required } else { ClientAuth::None },
         principals: Some(PrincipalRules::parse("RULE:^CN=(.*?),O=x$/$1/,RULE:CN=.*/$0/U").unwrap()),
         allow_other_subject: false,
@@ -183,7 +182,7 @@ async fn certificate_of_a_client_names_its_principal() {
     ] {
         let (address, accepted) = accept(settings(secret(&server), Some(&ca))).await;
         let identity = client.map(secret).into_iter().collect();
-        let tls = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) });
+        let tls = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity));
         let client = tokio::spawn(async move {
             if let Ok((mut read, _write)) = open(&tls, address).await {
                 let _ = read.read_u8().await;

@@ -64,8 +64,12 @@ fn signed(ca: &Pair, params: CertificateParams) -> Pair {
 }
 
 fn trusting(sources: &[&Pair]) -> TlsSettings {
-    let trusted = sources.iter().map(|pair| pair.source()).collect();
-    TlsSettings { trusted, ..TlsSettings::default() }
+    with(TlsSettings::default(), |it| it.trusted.extend(sources.iter().map(|pair| pair.source())))
+}
+
+fn with(mut settings: TlsSettings, change: impl FnOnce(&mut TlsSettings)) -> TlsSettings {
+    change(&mut settings);
+    settings
 }
 
 /// Connects to `host` at a server with this certificate, which sends one byte. The server asks for
@@ -168,10 +172,10 @@ async fn trusted_broker_vouches_for_no_other() {
 async fn checks_can_be_turned_off_one_by_one() {
     let (ca, other) = (ca("Test CA"), ca("Other CA"));
     let server = signed(&ca, params("x", &["a.example"]));
-    let no_hostname = |trusted| TlsSettings { verify_hostname: false, ..trusting(&[trusted]) };
+    let no_hostname = |trusted| with(trusting(&[trusted]), |it| it.verify_hostname = false);
     connect(&Tls::new(no_hostname(&ca)), "localhost", &server, None).await.unwrap();
     assert!(fault(no_hostname(&other), "localhost", &server).await.contains("issued by"));
-    let nothing = TlsSettings { verify_certificate: false, ..TlsSettings::default() };
+    let nothing = with(TlsSettings::default(), |it| it.verify_certificate = false);
     connect(&Tls::new(nothing), "localhost", &server, None).await.unwrap();
 }
 
@@ -187,11 +191,11 @@ async fn client_sends_its_certificate_if_the_server_asks() {
     // The order in the file does not matter.
     let pem = ca.pem() + &client.pem() + &client.key.serialize_pem();
     let identity = vec![TlsSource::Pem(Secret::new(pem))];
-    let known = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) });
+    let known = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity));
     connect(&known, "localhost", &server, Some(&ca)).await.unwrap();
 
     let identity = vec![ca.source(), TlsSource::Pem(Secret::new(client.key.serialize_pem()))];
-    let mixed = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) }).load().unwrap_err();
+    let mixed = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity)).load().unwrap_err();
     assert!(mixed.to_string().ends_with("belongs to none of the certificates"), "{mixed}");
 }
 
@@ -204,7 +208,7 @@ async fn other_protocols_are_recognised() {
         let (mut accepted, _) = listener.accept().await.unwrap();
         accepted.write_all(answer).await.unwrap();
         accepted.shutdown().await.unwrap();
-        let unverified = TlsSettings { verify_certificate: false, ..TlsSettings::default() };
+        let unverified = with(TlsSettings::default(), |it| it.verify_certificate = false);
         let error = Tls::new(unverified).connect("localhost", client).await.err().unwrap();
         match SecurityError::within(&error).unwrap() {
             SecurityError::NotTls => assert!(is_named),
@@ -227,7 +231,7 @@ async fn renewed_files_are_read_without_a_restart() {
         file.as_file().set_modified(modified).unwrap();
     };
     let trusted = vec![TlsSource::Path(file.path().to_owned())];
-    let tls = Tls::new(TlsSettings { trusted, ..TlsSettings::default() });
+    let tls = Tls::new(with(TlsSettings::default(), |it| it.trusted = trusted));
 
     write(&first.pem(), 30);
     assert!(connect(&tls, "localhost", &server, None).await.is_err());
