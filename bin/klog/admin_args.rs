@@ -73,7 +73,7 @@ fn run_boxed(
 pub async fn client(args: &ClientArgs) -> anyhow::Result<Client> {
     let properties = Properties::gather(args, Role::Admin)?;
     let (config, ()) = properties.configs(Role::Admin, args.timeout(), |_| Ok(()))?;
-    connect::connect(config, args.patience()).await
+    connect::connect(config).await
 }
 
 /// [`client`] for commands that only need its administrative requests.

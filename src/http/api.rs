@@ -51,7 +51,7 @@ pub trait Api: Send + Sync + 'static {
 
 impl Server {
     /// Serves an API for ever. Dropping the future closes all connections.
-    pub async fn serve_api(self, api: Arc<impl Api>) {
+    pub async fn serve_api(mut self, api: Arc<impl Api>) {
         let (mut connections, memory) = (JoinSet::new(), Arc::new(Memory::new()));
         loop {
             let (stream, peer) = tokio::select! {

@@ -49,7 +49,7 @@ pub use klog_tls::{
     SecurityError, Tls, TlsSettings, TlsSource, TlsVersion,
 };
 pub use link::Link;
-pub use listener::{BindError, Listener, ListenerName};
+pub use listener::{BindError, Listener, ListenerName, bind_host};
 pub use local_host::is_local_host;
 pub use log_rate_limiter::{ClientLogLimiter, LogRateLimiter};
 pub use machine::{SUSPECT_AFTER, is_machine_gone};

@@ -7,11 +7,37 @@
 #[cfg_attr(any(not(target_os = "linux"), feature = "portable"), path = "portable.rs")]
 mod calls;
 
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::parent_id;
+
 pub use calls::*;
 
 /// The text of a file below `/proc`; `None` if the system has no such file.
 pub fn read_proc(name: &str) -> Option<String> {
-    std::fs::read_to_string(proc_path(name)?).ok()
+    fs::read_to_string(proc_path(name)?).ok()
+}
+
+/// Whether the parent of this process, or one of its ancestors, holds the reading end of the pipe
+/// on stdout. A shell does not. False on a system without `/proc`.
+pub fn is_stdout_read_by_ancestor() -> bool {
+    let Some(Ok(pipe)) = proc_path("self/fd/1").map(fs::read_link) else { return false };
+    let mut ancestor = Some(parent_id().to_string());
+    while let Some(process) = ancestor {
+        if let Some(Ok(files)) = proc_path(&format!("{process}/fd")).map(fs::read_dir) {
+            for file in files.flatten() {
+                // The link has the permissions with which the file is open.
+                let is_readable = file.metadata().is_ok_and(|link| link.mode() & 0o400 != 0);
+                if is_readable && fs::read_link(file.path()).is_ok_and(|target| target == pipe) {
+                    return true;
+                }
+            }
+        }
+        let status = read_proc(&format!("{process}/status")).unwrap_or_default();
+        let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
+        ancestor = parent.map(|id| id.trim().to_owned());
+    }
+    false
 }
 
 #[cfg(test)]

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
+use klog_base::ErrorCode;
 use klog_client::{Admin, FeatureDowngrade, FeatureUpdate, Features};
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::exit::{Hint as _, advise, usage};
+use crate::omissions;
 use crate::output::{ListFormat, Outcome, Row, Rows, or_dash};
 
 /// Show the levels of the cluster's features; change them
@@ -87,7 +89,8 @@ async fn features(admin: &Admin) -> anyhow::Result<BTreeMap<String, Feature>> {
         match admin.describe_features_of(broker.id).await {
             Ok(features) => of_brokers.push(features),
             Err(error) => {
-                tracing::warn!("node {} does not report its features: {error}", broker.id)
+                let context = format!("node {} does not report its features", broker.id);
+                omissions::add(explain(error).context(context));
             }
         }
     }
@@ -150,10 +153,10 @@ async fn set(
     let updated = admin.update_features(&updates, dry_run).await;
     updated
         .map_err(|error| match error.code() {
-            Some(_) => {
+            Some(code) if code != ErrorCode::ClusterAuthorizationFailed => {
                 advise(error, "`klog cluster features` shows the levels that all brokers support")
             }
-            None => explain(error),
+            _ => explain(error),
         })
         .context("cannot change the features")?;
     let mut outcome = Outcome::new(dry_run, format);
@@ -166,5 +169,5 @@ async fn set(
             format!("set {name}={level} (was {was})"),
         )?;
     }
-    outcome.finish()
+    Ok(())
 }

@@ -9,8 +9,10 @@ use serde::Serialize;
 use crate::admin_args::{Common, admin};
 use crate::cluster::{self, Partition};
 use crate::connect::explain;
+use crate::exit::advise;
+use crate::hints::ClusterOptions;
 use crate::output::{ListFormat, Row, Rows, message, or_dash};
-use crate::values;
+use crate::{hidden, values};
 
 /// Find hanging transactions, which block consumers forever
 ///
@@ -84,6 +86,7 @@ impl Row for HangingTransaction {
 }
 
 fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
+    let cluster = ClusterOptions::current();
     let (topic, partition, producer) = (&open.topic, open.partition, &open.producer);
     let id = producer.producer_id;
     HangingTransaction {
@@ -96,7 +99,8 @@ fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
         last_timestamp: producer.last_timestamp,
         idle_ms: u64::try_from(open.idle_for(now).as_millis()).unwrap_or(u64::MAX),
         abort: format!(
-            "klog transactions abort --topic {topic} --partition {partition} --producer-id {id}"
+            "klog transactions abort --topic {topic} --partition {partition} --producer-id {id}{}{}",
+            cluster.servers, cluster.properties
         ),
     }
 }
@@ -104,6 +108,10 @@ fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let partitions = partitions(&admin, args.topic.as_ref(), args.broker).await?;
+    if let Some(broker) = args.broker.filter(|_| partitions.is_empty()) {
+        let error = anyhow::anyhow!("nothing was checked: broker {broker} has no such replica");
+        return Err(advise(error, "`klog cluster` shows all nodes"));
+    }
     let now = values::now();
     let max_timeout = i64::try_from(args.max_timeout.as_millis()).unwrap_or(i64::MAX);
     let idle_since = Millis(now.0.saturating_sub(max_timeout));
@@ -132,6 +140,7 @@ async fn partitions(
     let topics: Vec<TopicName> = match topic {
         Some(topic) => vec![topic.clone()],
         None => {
+            hidden::omit_topics(admin, "check").await?;
             let listed = admin.list_topics().await.map_err(explain)?;
             listed.into_iter().map(|topic| topic.name).collect()
         }

@@ -1,4 +1,4 @@
-//! Examines stdout and stderr: a queue must not lose records to an output that takes no more.
+//! Examines stdout and stderr: a group must not lose records to an output that takes no more.
 
 use std::io::{IsTerminal as _, stderr, stdout};
 use std::os::fd::{AsFd as _, BorrowedFd};
@@ -10,8 +10,23 @@ use rustix::process::{Resource, getrlimit};
 /// File systems refuse writes a little before their last block.
 const LEAST_ROOM: u64 = 256 << 10;
 
-pub fn is_pipe() -> bool {
-    fstat(stdout()).is_ok_and(|it| FileType::from_raw_mode(it.st_mode) == FileType::Fifo)
+/// The kind of file behind stdout.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Pipe,
+    Terminal,
+    RegularFile,
+    /// A socket, or a device such as /dev/null.
+    Other,
+}
+
+pub fn kind() -> Kind {
+    match fstat(stdout()).map(|it| FileType::from_raw_mode(it.st_mode)) {
+        Ok(FileType::Fifo) => Kind::Pipe,
+        Ok(FileType::RegularFile) => Kind::RegularFile,
+        _ if stdout().is_terminal() => Kind::Terminal,
+        _ => Kind::Other,
+    }
 }
 
 /// Whether the reader of the pipe has taken all that was written.
