@@ -1,6 +1,6 @@
 //! Profiles: files with client properties in the user's config folder, one for each cluster.
 
-use std::io::{ErrorKind, Write as _};
+use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -78,10 +78,10 @@ pub fn set_default(name: Option<&str>) -> anyhow::Result<()> {
     let path = default_file().context("a profile needs the variable HOME or XDG_CONFIG_HOME")?;
     let write = |name: &str| {
         // Other commands read the file at any time.
-        let mut next = tempfile::NamedTempFile::new_in(path.with_file_name("."))?;
-        writeln!(next, "{name}")?;
-        next.as_file().sync_all()?;
-        next.persist(&path).map(drop).map_err(|refused| refused.error)
+        let folder = path.with_file_name(".");
+        let (file, next) = tempfile::NamedTempFile::new_in(&folder)?.into_parts();
+        let line = format!("{name}\n");
+        klog_os::write_whole_file(&folder, file, line.as_bytes(), || Ok(next.persist(&path)?))
     };
     match name.map_or_else(|| std::fs::remove_file(&path), write) {
         Err(error) if name.is_none() && error.kind() == ErrorKind::NotFound => Ok(()),

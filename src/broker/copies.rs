@@ -11,7 +11,7 @@ use super::arrival::{PAUSES, outdated_leader_wait, waiting_facts};
 use super::lobby::Lobby;
 use super::quorum_membership::QuorumMembership;
 use super::retirement;
-use super::roles::blocking;
+use super::roles::blocking_or_panic;
 use super::start_error::StartError;
 use super::waiting::Waiting;
 use klog_base::{Protection, quoted};
@@ -111,7 +111,8 @@ impl QuorumMembership {
             return Ok(());
         }
         let (shared, address) = ((config.clone(), os.clone()), self.own_address());
-        let Some(suspect) = blocking(move || Suspect::find(&shared.0, &shared.1, address)).await
+        let Some(suspect) =
+            blocking_or_panic(move || Suspect::find(&shared.0, &shared.1, address)).await
         else {
             return Ok(());
         };
@@ -128,7 +129,7 @@ impl QuorumMembership {
                 Step::JoinCopy(id) => {
                     tracing::warn!("joining {id}, which is a copy of cluster {}", suspect.origin);
                     let (os, home) = (os.clone(), config.metadata_dir().to_owned());
-                    blocking(move || Survivor::open(&os, &home)?.join_copy(&id)).await?;
+                    blocking_or_panic(move || Survivor::open(&os, &home)?.join_copy(&id)).await?;
                     waiting.end();
                     return Ok(());
                 }

@@ -65,7 +65,8 @@ impl Starting<'_> {
         copies::settle_broker(config, os, observer.cluster_id(), controllers).await?;
         let (shared, id) = ((config.clone(), os.clone()), observer.cluster_id().to_owned());
         let dirs =
-            blocking(move || log_dirs::open(&shared.0, &shared.1, Some(&id), None, None)).await?;
+            blocking_or_panic(move || log_dirs::open(&shared.0, &shared.1, Some(&id), None, None))
+                .await?;
         let has_seen_more = log_dirs::require_known(&dirs, os, config.node_id, &*observer)?;
         let mut opened = self.unregistered(dirs, observer.clone());
         opened.broker.has_seen_more = has_seen_more;
@@ -94,7 +95,7 @@ impl Starting<'_> {
             true => None,
             false => takeover::require_stopped(takeover::find(config, os).await?)?,
         };
-        let mut dirs = blocking({
+        let mut dirs = blocking_or_panic({
             let (config, os, place) = (config.clone(), os.clone(), place.clone());
             move || log_dirs::open(&config, &os, place.cluster_id.as_deref(), Some(&place), old)
         })
@@ -174,7 +175,7 @@ pub fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool
 }
 
 /// Runs `work` on the blocking pool. Its panic continues here.
-pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let done = tokio::task::spawn_blocking(work).await;
+pub async fn blocking_or_panic<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let done = klog_os::blocking(work).await;
     done.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use super::roles::blocking;
+use super::roles::blocking_or_panic;
 use super::start_error::StartError;
 use klog_config::{BrokerConfig, Listener as Address, Topology};
 use klog_net::{BindError, ConnectionLimits, Listener};
@@ -23,7 +23,7 @@ impl Sockets {
     pub async fn bind(config: &Arc<BrokerConfig>, os: &Os) -> Result<Sockets, StartError> {
         let limits = ConnectionLimits::new(config.max_connections, config.max_connections_per_ip);
         let (shared, now) = (config.clone(), os.clock.now());
-        let secured = blocking(move || listener_tls::load(&shared, now)).await?;
+        let secured = blocking_or_panic(move || listener_tls::load(&shared, now)).await?;
         let bind = |addresses: &[Address]| -> Result<Vec<Vec<Listener>>, BindError> {
             let tls = |at: &Address| secured.iter().find(|it| it.name == at.name).map(|it| &it.tls);
             addresses

@@ -11,7 +11,7 @@ use super::branches::Branch;
 use super::identity_error::IdentityError;
 use super::log_dirs::OpenedDirs;
 use super::metrics::Metrics;
-use super::roles::{Opened, Starting, UNREGISTERED, blocking, note_registration};
+use super::roles::{Opened, Starting, UNREGISTERED, blocking_or_panic, note_registration};
 use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
@@ -268,7 +268,7 @@ async fn open_partitions(node: &Arc<Node>) {
     node.server.apply_limits();
     node.apply_metadata().await;
     let storage = node.storage.clone();
-    blocking(move || {
+    blocking_or_panic(move || {
         storage.partitions.move_stray_folders();
         dir_moves::resume(&storage);
         let unflushed =

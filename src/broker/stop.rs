@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::roles::blocking;
+use super::roles::blocking_or_panic;
 use super::start::Broker;
 use klog_log::StorageError;
 use klog_meta::{BrokerChange, ClusterCommand, Command};
@@ -57,7 +57,8 @@ impl Broker {
             }
         }
         let storage = node.storage.clone();
-        let closed = blocking(move || close::close(&storage, store.as_deref(), hands_over)).await;
+        let closed =
+            blocking_or_panic(move || close::close(&storage, store.as_deref(), hands_over)).await;
         if closed.is_ok() {
             log_stop(&node, &addresses);
         }

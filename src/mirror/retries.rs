@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use klog_base::printable_message;
+use klog_base::{backoff, printable_message};
 
 use crate::error::MirrorError;
 
@@ -14,17 +14,18 @@ pub struct Retries {
     /// `None` retries for ever.
     limit: Option<Duration>,
     failing_since: Option<Instant>,
-    pause: Duration,
+    failures: u32,
     reported: String,
 }
 
 impl Retries {
     pub fn new(limit: Option<Duration>) -> Retries {
-        Retries { limit, failing_since: None, pause: FIRST_PAUSE, reported: String::new() }
+        Retries { limit, failing_since: None, failures: 0, reported: String::new() }
     }
 
     pub fn on_progress(&mut self) {
-        (self.failing_since, self.pause) = (None, FIRST_PAUSE);
+        self.failing_since = None;
+        self.failures = 0;
         self.reported.clear();
     }
 
@@ -44,8 +45,8 @@ impl Retries {
         } else {
             tracing::debug!("{}; retrying", printable_message(&cause));
         }
-        tokio::time::sleep(self.pause).await;
-        self.pause = (self.pause * 2).min(LONGEST_PAUSE);
+        tokio::time::sleep(backoff(FIRST_PAUSE, LONGEST_PAUSE, self.failures)).await;
+        self.failures = self.failures.saturating_add(1);
         Ok(())
     }
 }

@@ -19,5 +19,6 @@ pub fn write_whole_file<T>(
     next.write_all(bytes)?;
     next.sync_all()?;
     let _renamed = rename()?;
-    File::open(folder)?.sync_all()
+    // The parent of a bare name is the empty path.
+    File::open(folder.join("."))?.sync_all()
 }

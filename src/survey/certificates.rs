@@ -29,8 +29,7 @@ pub async fn chain(dialer: &Dialer, address: &str) -> Vec<Certificate> {
 }
 
 async fn handshake(dialer: &Dialer, address: &str, recorder: Arc<Recorder>) -> Option<()> {
-    let (host, _) = address.rsplit_once(':')?;
-    let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned()).ok()?;
+    let name = ServerName::try_from(klog_base::host_of(address).to_owned()).ok()?;
     let provider = Arc::new(provider());
     let config = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

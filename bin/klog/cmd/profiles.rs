@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
-use std::io::Write as _;
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -155,10 +154,10 @@ fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
     let file = folder.join(format!("{name}.properties"));
     let write = || {
         DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
-        let mut next = tempfile::NamedTempFile::new_in(&folder)?;
-        next.write_all(text.as_bytes())?;
-        next.as_file().sync_all()?;
-        next.persist_noclobber(&file).map_err(|refused| refused.error)
+        let (opened, next) = tempfile::NamedTempFile::new_in(&folder)?.into_parts();
+        klog_os::write_whole_file(&folder, opened, text.as_bytes(), || {
+            Ok(next.persist_noclobber(&file)?)
+        })
     };
     write().with_context(|| format!("cannot create {}", file.display()))?;
     note(format!("saved {}; `klog doctor --profile {}` tries it", file.display(), quoted(name)));

@@ -135,7 +135,7 @@ impl Metrics {
     pub async fn stopping(&self) {
         self.pages.state.store(Phase::Stopping as u8, Ordering::Release);
         let pages = self.pages.clone();
-        let _ = tokio::task::spawn_blocking(move || drop(pages.scrape_state.lock())).await;
+        let _ = klog_os::blocking(move || drop(pages.scrape_state.lock())).await;
     }
 
     /// Stops the server.
@@ -198,7 +198,7 @@ impl PageSource for Pages {
             }
             "/metrics" => {
                 let openmetrics = request.accept.contains("application/openmetrics-text");
-                let scrape = tokio::task::spawn_blocking(move || {
+                let scrape = klog_os::blocking(move || {
                     match self.token.as_ref().map(|token| token.check(request.token.as_ref())) {
                         None | Some(Ok(())) => self.scrape(openmetrics),
                         Some(Err(why)) => Page::plain(401, why),

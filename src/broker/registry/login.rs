@@ -112,7 +112,7 @@ impl Logins {
                 stored.as_ref().map_or_else(decoy, |it| (it.salt.clone(), it.iterations));
             let password = Secret::new(password);
             let hashing = self.hashing.clone().acquire_owned().await;
-            let derived = tokio::task::spawn_blocking(move || {
+            let derived = klog_os::blocking(move || {
                 let _hashing = hashing;
                 let salted = scram_salted_password(mechanism, &password, &salt, iterations)?;
                 ScramCredential::from_salted(mechanism, &salted, salt, iterations)

@@ -154,7 +154,7 @@ impl Store for SchemasTopic {
         let (topic_id, broker, epoch) = match self.leader()? {
             (topic, Leader::Broker { id, epoch }) => (topic, id, epoch),
             (_, Leader::Here(partition)) => {
-                let read = tokio::task::spawn_blocking(move || read_here(&partition, from));
+                let read = klog_os::blocking(move || read_here(&partition, from));
                 return read.await.map_err(|error| unreachable(&error))?;
             }
         };

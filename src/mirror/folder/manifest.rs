@@ -1,8 +1,8 @@
 //! `mirror.json`: the topics, segments and groups of a folder. Replacing it commits a change.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write as _};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use klog_base::{TopicId, TopicName, decode_text};
@@ -103,11 +103,8 @@ pub fn replace_file(
     let write = || {
         let mut text = serde_json::to_vec_pretty(content)?;
         text.push(b'\n');
-        let mut file = private_file().truncate(true).open(&next)?;
-        file.write_all(&text)?;
-        file.sync_all()?;
-        fs::rename(&next, &path)?;
-        File::open(folder)?.sync_all()
+        let file = private_file().truncate(true).open(&next)?;
+        klog_os::write_whole_file(folder, file, &text, || fs::rename(&next, &path))
     };
     write().map_err(cannot("write", &path))
 }

@@ -304,9 +304,7 @@ fn create(path: &Path, new: &NewFile) -> io::Result<()> {
 
 /// A running node may read the file at any time, so it never sees half of one.
 fn replace(new: &NewFile) -> io::Result<()> {
-    let mut next = tempfile::NamedTempFile::new_in(new.file.parent().unwrap_or(Path::new(".")))?;
-    next.write_all(new.text.as_bytes())?;
-    next.as_file().sync_all()?;
-    next.persist(&new.file)?;
-    Ok(())
+    let folder = new.file.parent().unwrap_or(Path::new("."));
+    let (file, next) = tempfile::NamedTempFile::new_in(folder)?.into_parts();
+    klog_os::write_whole_file(folder, file, new.text.as_bytes(), || Ok(next.persist(&new.file)?))
 }

@@ -49,15 +49,14 @@ fn address(host: &str, port: u16) -> String {
 pub fn nodes(peers: &[String]) -> anyhow::Result<Vec<Node>> {
     let (mut nodes, mut taken) = (Vec::new(), BTreeSet::new());
     for (id, peer) in (1..).zip(peers) {
-        let (host, port) = peer.rsplit_once(':').unwrap_or((peer, ""));
-        let host = host.trim_matches(['[', ']']).to_ascii_lowercase();
-        let Some(port) = port.parse().ok().filter(|port| (1..=u16::MAX - NODES).contains(port))
-        else {
+        let (host, port) = klog_base::split_host_port(peer).unwrap_or_default();
+        let host = host.to_ascii_lowercase();
+        if !(1..=u16::MAX - NODES).contains(&port) {
             return Err(usage(format!(
                 "the port of {peer} is not between 1 and {}",
                 u16::MAX - NODES
             )));
-        };
+        }
         let is_name = DnsName::try_from(host.as_str()).is_ok();
         if !host.parse().map_or(is_name, |it: IpAddr| !it.is_unspecified()) {
             return Err(usage(format!("{host} is no address that clients can connect to")))

@@ -32,9 +32,8 @@ pub fn voter(text: &str) -> Result<Voter, String> {
     let id = id.ok_or("give the node's id, or ID@HOST:PORT, for example 4@node4:9093")?;
     let Some(server) = server else { return Ok(Voter { id, at: None }) };
     let server = values::server(server)?;
-    let (host, port) = server.rsplit_once(':').unwrap_or_default();
-    let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
-    Ok(Voter { id, at: Some((host, port.parse().map_err(|_| "the port is not a number")?)) })
+    let (host, port) = klog_base::split_host_port(&server).ok_or("the port is not a number")?;
+    Ok(Voter { id, at: Some((host.to_owned(), port)) })
 }
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
