@@ -9,6 +9,8 @@ mod branches;
 mod catalog;
 mod copies;
 mod identity_error;
+#[doc(hidden)]
+pub mod joining;
 mod lobby;
 mod log_dirs;
 mod metrics;

@@ -17,8 +17,8 @@ const PREFIXES: [(&str, &str); 17] = [
     ("klog_oauth", "klog::net::oauth"),
     ("klog_tls", "klog::net::tls"),
     // The engines of commands log under the names of their commands.
-    ("klog_joining::join", "klog::cmd::serve::neighbours"),
-    ("klog_joining", "klog::cmd::serve"),
+    ("klog_broker::joining::join", "klog::cmd::serve::neighbours"),
+    ("klog_broker::joining", "klog::cmd::serve"),
     ("klog_mirror::retries", "klog::cmd::mirror::copy"),
     ("klog_mirror", "klog::cmd::mirror"),
     ("klog_placement::removal", "klog::cmd::cluster::moves::remove"),
@@ -118,8 +118,8 @@ mod tests {
             ("klog_node::produce", "klog::api::handlers::produce"),
             ("klog_cli::cmd::serve", "klog::cmd::serve"),
             ("klog_cluster::fetcher", "klog::cluster::fetcher"),
-            ("klog_joining::join", "klog::cmd::serve::neighbours"),
-            ("klog_joining::peers", "klog::cmd::serve::peers"),
+            ("klog_broker::joining::join", "klog::cmd::serve::neighbours"),
+            ("klog_broker::joining::peers", "klog::cmd::serve::peers"),
             ("klog::testing", "klog::testing"),
         ] {
             assert_eq!(LoggerName::of(module).as_str(), logger);

@@ -2,12 +2,12 @@
 
 use anyhow::anyhow;
 use klog_broker::NodeLinks;
-use klog_client::Role;
-use klog_config::{BrokerConfig, Entry};
-use klog_joining::{
+use klog_broker::joining::{
     Applicant, JoiningError, PeerList, Reservation, Settings, controller_address, properties_in,
     provisional_settings,
 };
+use klog_client::Role;
+use klog_config::{BrokerConfig, Entry};
 use klog_quorum::{JoinError, JoinLinks};
 
 use super::args::Args;
@@ -109,7 +109,8 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
         has_default_ports: args.config.is_none(),
         only_checks: args.only_checks(),
     };
-    let (of_cluster, reserved) = klog_joining::join(applicant, nodes).await.map_err(explain)?;
+    let (of_cluster, reserved) =
+        klog_broker::joining::join(applicant, nodes).await.map_err(explain)?;
     settings.extend(of_cluster);
     Ok(Neighbours { settings, has_id_by_place: false, reserved })
 }
@@ -124,7 +125,7 @@ fn own_listeners(args: &Args) -> anyhow::Result<Settings> {
         };
     }
     let configured = settings::entries(args)?;
-    klog_joining::own_listeners(
+    klog_broker::joining::own_listeners(
         args.listen.as_deref(),
         args.controller_listen.as_deref(),
         &configured,

@@ -10,9 +10,9 @@ use klog_net::ConnectionError;
 use klog_os::Os;
 use klog_quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, find_cluster};
 
-use crate::Settings;
-use crate::addresses::controller_address;
-use crate::error::JoiningError;
+use crate::joining::Settings;
+use crate::joining::addresses::controller_address;
+use crate::joining::error::JoiningError;
 
 /// The pause between two attempts to reach a cluster.
 const PAUSE: Duration = Duration::from_millis(250);

@@ -16,7 +16,7 @@ use klog_quorum::{NewNode, format};
 
 use super::error::LayoutError;
 use super::shared::{BROKERS, SharedSettings};
-use crate::addresses::{HOST, PORT, controller_address, loopback_listeners};
+use crate::joining::addresses::{HOST, PORT, controller_address, loopback_listeners};
 
 /// The name of the listener for controllers.
 pub const CONTROLLER: &str = "CONTROLLER";

@@ -7,7 +7,7 @@ use klog_os::Os;
 
 use super::error::LayoutError;
 use super::folder::{Addresses, CONTROLLER, port_of};
-use crate::addresses::{HOST, LOOPBACK};
+use crate::joining::addresses::{HOST, LOOPBACK};
 
 /// The name of the listener for other brokers.
 pub const BROKERS: &str = "BROKERS";

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use klog_net::ConnectionError;
 use klog_quorum::JoinError;
 
-use crate::addresses::NoControllerPort;
+use crate::joining::addresses::NoControllerPort;
 
 /// The reason why a node cannot find its place in a cluster.
 #[derive(Debug, thiserror::Error)]

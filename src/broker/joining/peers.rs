@@ -6,9 +6,9 @@ use klog_config::{Entry, Listener};
 use klog_net::is_local_host;
 use klog_os::platform::host_name;
 
-use crate::Settings;
-use crate::addresses::{broker_listeners, controller_address, listeners};
-use crate::error::JoiningError;
+use crate::joining::Settings;
+use crate::joining::addresses::{broker_listeners, controller_address, listeners};
+use crate::joining::error::JoiningError;
 
 const PAUSE: Duration = Duration::from_secs(1);
 /// With so many peers, these settings are the defaults.

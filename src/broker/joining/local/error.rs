@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use klog_log::StorageError;
 
-use crate::addresses::NoControllerPort;
+use crate::joining::addresses::NoControllerPort;
 
 /// The reason why a folder cannot hold the requested nodes.
 #[derive(Debug, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use klog_config::Entry;
 
-use crate::Settings;
+use crate::joining::Settings;
 
 /// The address that a node advertises by default.
 pub const HOST: &str = "127.0.0.1";
