@@ -72,7 +72,7 @@ pub async fn newest(
     let mut kept = BTreeMap::new();
     let mut size = i64::from(wanted);
     let mut worth_reading = OffsetSpec::Earliest;
-    while wanted > 0 {
+    while wanted > 0 && !logs.is_empty() {
         let partitions: Vec<Partition> = logs.keys().cloned().collect();
         let firsts = cluster::offsets(admin, &partitions, worth_reading, config.isolation).await?;
         logs.retain(|partition, unread| {
