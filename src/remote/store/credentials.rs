@@ -23,6 +23,7 @@ pub fn choose(
     dialer: &Dialer,
 ) -> Result<AwsCredentialProvider, String> {
     if config.machine_role {
+        // A role belongs to this machine, not to the proxy's.
         return Ok(renewing(ChainedKey::of_machine(region), &Dialer::default()));
     }
     let id = config.access_key_id.clone().or_else(|| variable("AWS_ACCESS_KEY_ID"));
