@@ -2,14 +2,13 @@
 
 use std::convert::Infallible;
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use hyper::body::{Body, Frame, Incoming, SizeHint};
+use http_body_util::Full;
+use hyper::body::Incoming;
 use hyper::header::{
     ACCEPT, ALLOW, AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE,
 };
@@ -111,7 +110,7 @@ async fn answer<S: PageSource>(
     pages: Arc<S>,
     request: &Request<Incoming>,
     is_encrypted: bool,
-) -> Response<PageBody> {
+) -> Response<Full<Bytes>> {
     let page = match *request.method() {
         Method::GET | Method::HEAD => {
             let text = |name| {
@@ -136,8 +135,8 @@ async fn answer<S: PageSource>(
 }
 
 /// `challenge` tells a client that gets the status 401 how to log in.
-pub fn response(page: Page, challenge: &'static str) -> Response<PageBody> {
-    let mut response = Response::new(PageBody(Some(page.text)));
+pub fn response(page: Page, challenge: &'static str) -> Response<Full<Bytes>> {
+    let mut response = Response::new(Full::new(page.text));
     *response.status_mut() = StatusCode::from_u16(page.status).unwrap_or_default();
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(page.content_type));
@@ -161,28 +160,5 @@ async fn drain(stream: &mut (impl AsyncRead + Unpin), mut most: usize) {
             Ok(count @ 1..) => most = most.saturating_sub(count),
             Ok(0) | Err(_) => return,
         }
-    }
-}
-
-/// The body of a response, in one piece.
-pub struct PageBody(Option<Bytes>);
-
-impl Body for PageBody {
-    type Data = Bytes;
-    type Error = Infallible;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        _: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        Poll::Ready(self.0.take().map(|text| Ok(Frame::data(text))))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.0.is_none()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        SizeHint::with_exact(self.0.as_ref().map_or(0, |text| text.len() as u64))
     }
 }

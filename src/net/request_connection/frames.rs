@@ -85,7 +85,7 @@ impl Reader {
     /// A listener with SASL answers ApiVersions, and closes the connection at any other request
     /// before a login. klog's listeners with TLS do not answer at all.
     fn closed_by_broker(&self) -> ConnectionError {
-        let is_plain = matches!(self.read, ReadHalf::Plain(_));
+        let is_plain = matches!(self.read, ReadHalf::Left(_));
         match self.received {
             0 if is_plain && self.is_waiting() => {
                 broken(&self.address, SecurityError::MayNeedTls.into())
