@@ -1,8 +1,6 @@
 //! The system properties that Kafka's scripts pass to Java in `KAFKA_OPTS`, and the JAAS file that
 //! one of them names.
 
-use std::io::Read as _;
-
 use klog_auth::{JaasLogin, LoginModule, parse_jaas_file};
 use klog_base::decode_properties;
 
@@ -27,13 +25,8 @@ pub fn jaas_file_login(
     let path = path.trim_start_matches('=').trim_start_matches("file:");
     let fault =
         |cause: String| format!("the JAAS file {path} of KAFKA_OPTS is not usable: {cause}");
-    let mut bytes = Vec::new();
-    std::fs::File::open(path)
-        .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
+    let bytes = klog_os::read_whole_file(path.as_ref(), MAX_FILE_BYTES)
         .map_err(|cause| fault(cause.to_string()))?;
-    if bytes.len() as u64 > MAX_FILE_BYTES {
-        return Err(fault("it is larger than 1 MiB".into()));
-    }
     let text = decode_properties(&bytes).map_err(|cause| fault(cause.to_string()))?;
     let mut all = parse_jaas_file(&text).map_err(|cause| {
         let line = text.chars().take(cause.column - 1).filter(|it| *it == '\n').count() + 1;

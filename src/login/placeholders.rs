@@ -1,6 +1,5 @@
 //! The placeholders of Kafka's config providers (KIP-297), in the files of clients and brokers.
 
-use std::io::Read as _;
 use std::path::Path;
 
 use crate::source::MAX_BYTES;
@@ -72,12 +71,7 @@ fn value_of(provider: &str, rest: &str) -> Result<String, String> {
 
 fn read(path: &Path) -> Result<String, String> {
     let failed = |error: &dyn std::fmt::Display| format!("cannot read {}: {error}", path.display());
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(|error| failed(&error))?;
-    file.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(|error| failed(&error))?;
-    if bytes.len() as u64 > MAX_BYTES {
-        return Err(failed(&"it is larger than 1 MiB"));
-    }
+    let bytes = klog_os::read_whole_file(path, MAX_BYTES).map_err(|error| failed(&error))?;
     decode_properties(&bytes).map(|text| text.to_string()).map_err(|error| failed(&error))
 }
 

@@ -13,4 +13,4 @@ pub use jaas::{extensions_of, tls_of_issuer};
 pub use keys::{KeysError, read_keys};
 pub use klog_http_client::OAuthUrl;
 pub use renewing_login::{Credential, CredentialSource, Lease, RenewingLogin};
-pub use tokens::{OAuthSettings, OAuthTokens, read_file, read_file_now};
+pub use tokens::{OAuthSettings, OAuthTokens, read_file};

@@ -2,8 +2,7 @@
 //! a file that another program renews.
 
 use std::fmt;
-use std::fs::File;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -152,20 +151,7 @@ impl OAuthTokens {
 /// The file cannot be read, or is longer.
 pub async fn read_file(path: &Path, most: u64) -> io::Result<Bytes> {
     let path = path.to_owned();
-    klog_os::blocking(move || read_file_now(&path, most)).await?
-}
-
-/// As [`read_file`], but blocks.
-///
-/// # Errors
-/// The file cannot be read, or is longer.
-pub fn read_file_now(path: &Path, most: u64) -> io::Result<Bytes> {
-    let mut text = Vec::new();
-    File::open(path)?.take(most + 1).read_to_end(&mut text)?;
-    if text.len() as u64 > most {
-        return Err(io::Error::other("the file is too long"));
-    }
-    Ok(text.into())
+    Ok(klog_os::blocking(move || klog_os::read_whole_file(&path, most)).await??.into())
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
 pub use stop_signal::StopSignal;
 pub use tasks::Tasks;
-pub use whole_file::write_whole_file;
+pub use whole_file::{read_whole_file, write_whole_file};
 
 use klog_base::Millis;
 

@@ -1,15 +1,29 @@
-//! Writes a file so that a reader or a power loss finds all of it, or the earlier state. The files of
-//! a node use [`Disk::replace`](crate::Disk::replace), which simulations can interrupt.
+//! Reads and writes small files as a whole. The files of a node use [`Disk`](crate::Disk) instead,
+//! which simulations can interrupt.
 
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io::{self, Read as _, Write as _};
 use std::path::Path;
+
+/// Reads a file of at most `most` bytes, which is a multiple of 1 KiB.
+///
+/// # Errors
+/// The file cannot be read, or is larger.
+pub fn read_whole_file(path: &Path, most: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(most + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > most {
+        let (count, unit) = if most < 1 << 20 { (most >> 10, "KiB") } else { (most >> 20, "MiB") };
+        return Err(io::Error::other(format!("it is larger than {count} {unit}")));
+    }
+    Ok(bytes)
+}
 
 /// Writes `bytes` to `next`, a temporary file in `folder`, and calls `rename` to give it its name.
 /// Both are durable afterwards. The result of `rename`, such as a lock, lives until then.
 ///
 /// # Errors
-/// The system's error. The file has its earlier content, or all of the new.
+/// The system's error. A reader, also after a power loss, finds the earlier content, or all of the new.
 pub fn write_whole_file<T>(
     folder: &Path,
     mut next: File,

@@ -1,7 +1,6 @@
 //! Reads certificates and keys from files and text. The content decides the format, so a wrong
 //! `ssl.truststore.type` does no harm.
 
-use std::io::Read as _;
 use std::path::Path;
 
 use p12_keystore::Pkcs12Archive;
@@ -106,14 +105,8 @@ pub fn read_private_key(
 }
 
 fn read_file(path: &Path) -> Result<Vec<u8>, StoreFault> {
-    let unreadable = |cause: std::io::Error| StoreFault::Unreadable(cause.to_string());
-    let file = std::fs::File::open(path).map_err(unreadable)?;
-    let mut data = Vec::new();
-    file.take(MAX_BYTES + 1).read_to_end(&mut data).map_err(unreadable)?;
-    match data.len() as u64 > MAX_BYTES {
-        true => Err(StoreFault::Unreadable("it is larger than 16 MiB".to_owned())),
-        false => Ok(data),
-    }
+    klog_os::read_whole_file(path, MAX_BYTES)
+        .map_err(|cause| StoreFault::Unreadable(cause.to_string()))
 }
 
 /// Reads the certificates of a folder such as `/etc/ssl/certs`, and skips other files in it.

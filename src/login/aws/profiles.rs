@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::source::{Fetched, MAX_BYTES, configured_path, unavailable, unusable};
 use klog_base::decode_properties;
-use klog_oauth::read_file_now;
+use klog_os::read_whole_file;
 
 /// Profile, key and value of each line; later ones win.
 #[derive(Default)]
@@ -35,7 +35,8 @@ impl AwsProfiles {
     }
 
     pub fn add_file(&mut self, path: &Path) -> Fetched<()> {
-        let bytes = read_file_now(path, MAX_BYTES).map_err(|it| unavailable(path.display(), it))?;
+        let bytes =
+            read_whole_file(path, MAX_BYTES).map_err(|it| unavailable(path.display(), it))?;
         self.add(&decode_properties(&bytes).map_err(|it| unusable(path.display(), it))?);
         Ok(())
     }
