@@ -3,7 +3,6 @@
 
 mod proxy;
 
-use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -48,19 +47,12 @@ impl TunnelFault {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
 struct TunnelError {
     fault: TunnelFault,
     message: String,
 }
-
-impl fmt::Display for TunnelError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for TunnelError {}
 
 impl From<io::Error> for DialError {
     fn from(cause: io::Error) -> DialError {

@@ -55,6 +55,11 @@ impl OAuthUrl {
 }
 
 impl HttpUrl {
+    pub fn parse(text: &str) -> Option<HttpUrl> {
+        let Ok(OAuthUrl::Http(url)) = OAuthUrl::parse(text) else { return None };
+        Some(url)
+    }
+
     pub fn is_secure(&self) -> bool {
         self.uri.scheme() == Some(&Scheme::HTTPS)
     }

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use klog_base::{Secret, decode_properties};
 use klog_http_client::{HttpRequest, HttpUrl};
-use klog_net::{Dialer, OAuthUrl, SecurityError, Tls};
+use klog_net::{Dialer, SecurityError, Tls};
 use klog_oauth::{Credential, CredentialSource, TokenEndpoint, read_file, token_of};
 
 /// A longer file or output holds no credentials.
@@ -50,10 +50,7 @@ pub async fn read_text(path: &Path) -> Fetched<String> {
 
 /// `origin` names the setting that has the URL.
 pub fn http_url(origin: &str, text: &str) -> Fetched<HttpUrl> {
-    match OAuthUrl::parse(text) {
-        Ok(OAuthUrl::Http(url)) => Ok(url),
-        Ok(OAuthUrl::File(_)) | Err(_) => Err(unusable(origin, "not a valid URL of HTTP")),
-    }
+    HttpUrl::parse(text).ok_or_else(|| unusable(origin, "not a valid URL of HTTP"))
 }
 
 /// Asks a service of this machine or container, so never through a proxy.

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 
-/// Reads a file of at most `most` bytes, which is a multiple of 1 KiB.
+/// Reads a file of at most `most` bytes.
 ///
 /// # Errors
 /// The file cannot be read, or is larger.
@@ -13,8 +13,8 @@ pub fn read_whole_file(path: &Path, most: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(most + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > most {
-        let (count, unit) = if most < 1 << 20 { (most >> 10, "KiB") } else { (most >> 20, "MiB") };
-        return Err(io::Error::other(format!("it is larger than {count} {unit}")));
+        let limit = klog_base::size(most).replace(".0", "");
+        return Err(io::Error::other(format!("it is larger than {limit}")));
     }
     Ok(bytes)
 }

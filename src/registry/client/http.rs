@@ -9,8 +9,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::settings::{Settings, parse_url};
-use klog_http_client::{HttpAnswer, HttpError, HttpRequest};
+use super::settings::Settings;
+use klog_http_client::{HttpAnswer, HttpError, HttpRequest, HttpUrl};
 use klog_schema::InvalidSchema;
 
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
@@ -128,7 +128,7 @@ impl Transport {
     ) -> Result<T, RegistryError> {
         let unreachable = |cause| RegistryError::Unreachable { url: base.to_owned(), cause };
         let too_long = || unreachable(HttpError::Insecure("the subject is too long".to_owned()));
-        let url = parse_url(&format!("{base}{path}")).ok_or_else(too_long)?;
+        let url = HttpUrl::parse(&format!("{base}{path}")).ok_or_else(too_long)?;
         let request = HttpRequest {
             method: method.clone(),
             authorization: self.settings.authorization.clone(),

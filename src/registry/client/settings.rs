@@ -7,7 +7,7 @@ use percent_encoding::percent_decode_str;
 use klog_auth::{SaslCredentials, SaslMechanism};
 use klog_base::Secret;
 use klog_dial::Dialer;
-use klog_http_client::{HttpUrl, OAuthUrl};
+use klog_http_client::HttpUrl;
 use klog_tls::Tls;
 
 const PREFIX: &str = "schema.registry.";
@@ -58,13 +58,6 @@ pub fn tls_property(name: &str) -> Option<&str> {
     name.strip_prefix(PREFIX).filter(|short| short.starts_with("ssl."))
 }
 
-pub(super) fn parse_url(text: &str) -> Option<HttpUrl> {
-    match OAuthUrl::parse(text) {
-        Ok(OAuthUrl::Http(url)) => Some(url),
-        Ok(OAuthUrl::File(_)) | Err(_) => None,
-    }
-}
-
 impl Settings {
     /// `None` without `schema.registry.url`. The last entry of a name wins. `sasl` is the login for
     /// the brokers.
@@ -90,7 +83,7 @@ impl Settings {
             in_url =
                 in_url.or(user.map(|it| percent_decode_str(it).decode_utf8_lossy().into_owned()));
             let url = format!("{scheme}://{}", place.trim_end_matches('/'));
-            parse_url(&url).filter(|_| !url.contains(['?', '#'])).ok_or(SettingsError::Url)?;
+            HttpUrl::parse(&url).filter(|_| !url.contains(['?', '#'])).ok_or(SettingsError::Url)?;
             urls.push(url);
         }
         let invalid = |name, wanted| Err(SettingsError::Value { name, wanted });

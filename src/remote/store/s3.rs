@@ -23,7 +23,7 @@ use crate::RemoteError;
 use klog_base::shortened;
 use klog_config::{BucketUrl, RemoteConfig};
 use klog_dial::Dialer;
-use klog_http_client::{HttpPool, OAuthUrl, PoolError};
+use klog_http_client::{HttpPool, HttpUrl, PoolError};
 use klog_login::variable;
 use klog_tls::Tls;
 
@@ -64,7 +64,7 @@ impl S3 {
         }
         let endpoint = config.endpoint.clone().or_else(|| variable("AWS_ENDPOINT_URL_S3"));
         if let Some(endpoint) = endpoint.or_else(|| variable("AWS_ENDPOINT_URL")) {
-            if !matches!(OAuthUrl::parse(&endpoint), Ok(OAuthUrl::Http(_))) {
+            if HttpUrl::parse(&endpoint).is_none() {
                 let endpoint = klog_base::unless_secret("endpoint", &endpoint);
                 return Err(refuse(format!("the endpoint {endpoint:?} is no URL of HTTP")));
             }
