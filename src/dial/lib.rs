@@ -3,7 +3,6 @@
 
 mod proxy;
 
-use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -48,19 +47,12 @@ impl TunnelFault {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
 struct TunnelError {
     fault: TunnelFault,
     message: String,
 }
-
-impl fmt::Display for TunnelError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for TunnelError {}
 
 impl From<io::Error> for DialError {
     fn from(cause: io::Error) -> DialError {
@@ -189,9 +181,8 @@ async fn open(
 /// The host, without the brackets of IPv6, and the port. A broker chooses its advertised name, so
 /// the name is checked before it becomes part of a request to a proxy.
 fn split(address: &str) -> Option<(&str, u16)> {
-    let (host, port) = address.rsplit_once(':')?;
-    let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+    let (host, port) = klog_base::split_host_port(address)?;
     let is_valid = (1..=255).contains(&host.len())
         && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._:%".contains(&byte));
-    is_valid.then_some((host, port.parse().ok()?))
+    is_valid.then_some((host, port))
 }

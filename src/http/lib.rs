@@ -104,17 +104,24 @@ impl Server {
 
     /// Waits for a connection on any socket. The sockets take turns, so that a busy one cannot starve
     /// another.
-    async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
-        poll_fn(|context| {
-            for _ in 0..self.sockets.len() {
-                self.sockets.rotate_left(1);
-                if let Poll::Ready(accepted) = self.sockets[0].poll_accept(context) {
-                    return Poll::Ready(accepted);
+    async fn accept(&mut self) -> (TcpStream, SocketAddr) {
+        loop {
+            let accepted = poll_fn(|context| {
+                for _ in 0..self.sockets.len() {
+                    self.sockets.rotate_left(1);
+                    if let Poll::Ready(accepted) = self.sockets[0].poll_accept(context) {
+                        return Poll::Ready(accepted);
+                    }
                 }
+                Poll::Pending
+            });
+            match accepted.await {
+                Ok(accepted) => return accepted,
+                Err(error) => tracing::debug!(%error, "cannot accept an HTTP connection; retrying"),
             }
-            Poll::Pending
-        })
-        .await
+            // Usually the process is out of descriptors; a pause lets connections close.
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
     }
 
     /// Serves pages until stopped. Open connections are then closed at once.
@@ -127,29 +134,20 @@ impl Server {
         let mut connections = JoinSet::new();
         let mut by_age: VecDeque<AbortHandle> = VecDeque::new();
         loop {
-            let accepted = tokio::select! {
+            let (stream, _) = tokio::select! {
                 () = stop.cancelled() => return,
                 accepted = self.accept() => accepted,
             };
             while connections.try_join_next().is_some() {}
             by_age.retain(|connection| !connection.is_finished());
-            match accepted {
-                Ok((stream, _)) => {
-                    if by_age.len() >= CONNECTIONS
-                        && let Some(oldest) = by_age.pop_front()
-                    {
-                        oldest.abort();
-                    }
-                    let config = tls.as_ref().map(|config| config());
-                    let served = connection::serve(stream, config, pages.clone());
-                    by_age.push_back(connections.spawn(served));
-                }
-                Err(error) => {
-                    // Usually the process is out of descriptors; a pause lets connections close.
-                    tracing::debug!(%error, "cannot accept an HTTP connection; retrying");
-                    tokio::time::sleep(Duration::from_millis(50)).await;
-                }
+            if by_age.len() >= CONNECTIONS
+                && let Some(oldest) = by_age.pop_front()
+            {
+                oldest.abort();
             }
+            let config = tls.as_ref().map(|config| config());
+            let served = connection::serve(stream, config, pages.clone());
+            by_age.push_back(connections.spawn(served));
         }
     }
 }

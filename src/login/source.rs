@@ -12,10 +12,9 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use klog_base::{Secret, decode_properties};
-use klog_net::{
-    Credential, CredentialSource, Dialer, HttpRequest, HttpUrl, OAuthUrl, SecurityError, Tls,
-    TokenEndpoint, read_file, token_of,
-};
+use klog_http_client::{HttpRequest, HttpUrl};
+use klog_net::{Dialer, SecurityError, Tls};
+use klog_oauth::{Credential, CredentialSource, TokenEndpoint, read_file, token_of};
 
 /// A longer file or output holds no credentials.
 pub const MAX_BYTES: u64 = 1 << 20;
@@ -34,6 +33,7 @@ pub fn unavailable(origin: impl Display, detail: impl Display) -> SecurityError 
     SecurityError::Credentials { origin, detail, may_recover: true }
 }
 
+/// The value of an environment variable, unless it is empty.
 pub fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().map(|it| it.trim().to_owned()).filter(|it| !it.is_empty())
 }
@@ -50,10 +50,7 @@ pub async fn read_text(path: &Path) -> Fetched<String> {
 
 /// `origin` names the setting that has the URL.
 pub fn http_url(origin: &str, text: &str) -> Fetched<HttpUrl> {
-    match OAuthUrl::parse(text) {
-        Ok(OAuthUrl::Http(url)) => Ok(url),
-        Ok(OAuthUrl::File(_)) | Err(_) => Err(unusable(origin, "not a valid URL of HTTP")),
-    }
+    HttpUrl::parse(text).ok_or_else(|| unusable(origin, "not a valid URL of HTTP"))
 }
 
 /// Asks a service of this machine or container, so never through a proxy.

@@ -6,6 +6,7 @@
 //!
 //! This module neither retries nor interprets. Errors are returned unchanged.
 
+mod blocking;
 mod deadline;
 mod disk;
 pub mod event_loops;
@@ -16,10 +17,12 @@ pub mod sim;
 mod slice;
 mod stop_signal;
 mod tasks;
+mod whole_file;
 
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+pub use blocking::{blocking, in_place};
 pub use deadline::{Deadline, with_alarm, within};
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
@@ -27,6 +30,7 @@ pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
 pub use stop_signal::StopSignal;
 pub use tasks::Tasks;
+pub use whole_file::{read_whole_file, write_whole_file};
 
 use klog_base::Millis;
 

@@ -12,11 +12,12 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::*;
-use crate::stream::{ReadHalf, WriteHalf};
+use crate::stream::{ReadHalf, Stream, WriteHalf};
 use crate::{Connection, ConnectionLimits, FileSending, FrameLimits, Listener, MemoryPool};
 use klog_auth::{Principal, PrincipalRules};
 use klog_base::Millis;
 use klog_os::Chunk;
+use klog_tls::{ClientAuth, HandshakeError, ListenerTls, ListenerTlsSettings};
 
 const SECOND: Duration = Duration::from_secs(10);
 
@@ -31,9 +32,8 @@ fn store(pair: &Pair) -> String {
 }
 
 fn settings(identity: TlsSource, client_ca: Option<&Pair>) -> ListenerTlsSettings {
-    let trusted = client_ca.iter().map(|ca| ca.source()).collect();
     ListenerTlsSettings {
-        common: TlsSettings { identity: vec![identity], trusted, ..TlsSettings::default() },
+        common: with(trusting(client_ca.as_slice()), |it| it.identity = vec![identity]),
         client_auth: if client_ca.is_some() { ClientAuth::Required } else { ClientAuth::None },
         principals: Some(PrincipalRules::parse("RULE:^CN=(.*?),O=x$/$1/,RULE:CN=.*/$0/U").unwrap()),
         allow_other_subject: false,
@@ -60,7 +60,7 @@ async fn accept(
 
 async fn open(tls: &Tls, address: std::net::SocketAddr) -> std::io::Result<(ReadHalf, WriteHalf)> {
     let socket = TcpStream::connect(address).await?;
-    Ok(tls.connect("localhost", socket).await?.into_split())
+    Ok(Stream::Tls(Box::new(tls.connect("localhost", socket).await?)).into_split())
 }
 
 fn limits(memory: &MemoryPool) -> FrameLimits<'_> {
@@ -182,7 +182,7 @@ async fn certificate_of_a_client_names_its_principal() {
     ] {
         let (address, accepted) = accept(settings(secret(&server), Some(&ca))).await;
         let identity = client.map(secret).into_iter().collect();
-        let tls = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) });
+        let tls = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity));
         let client = tokio::spawn(async move {
             if let Ok((mut read, _write)) = open(&tls, address).await {
                 let _ = read.read_u8().await;
@@ -246,10 +246,9 @@ async fn key_exchange(offered: &[&'static dyn SupportedKxGroup]) -> (NamedGroup,
     let (address, accepted) = accept(settings(secret(&server), None)).await;
     let mut roots = rustls::RootCertStore::empty();
     roots.add(ca.certificate.clone()).unwrap();
-    let provider = CryptoProvider {
-        kx_groups: offered.to_vec(),
-        ..crate::tls::context::provider(&[]).unwrap()
-    };
+    #[allow(deprecated)]
+    let provider =
+        CryptoProvider { kx_groups: offered.to_vec(), ..rustls::crypto::ring::default_provider() };
     let config = rustls::ClientConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -11,8 +11,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use super::*;
+use crate::{SecurityError, Tls, TlsSettings, TlsSource};
 use klog_base::Secret;
+use klog_tls::explain;
 
 /// A key with its certificate.
 struct Pair {
@@ -63,8 +64,12 @@ fn signed(ca: &Pair, params: CertificateParams) -> Pair {
 }
 
 fn trusting(sources: &[&Pair]) -> TlsSettings {
-    let trusted = sources.iter().map(|pair| pair.source()).collect();
-    TlsSettings { trusted, ..TlsSettings::default() }
+    with(TlsSettings::default(), |it| it.trusted.extend(sources.iter().map(|pair| pair.source())))
+}
+
+fn with(mut settings: TlsSettings, change: impl FnOnce(&mut TlsSettings)) -> TlsSettings {
+    change(&mut settings);
+    settings
 }
 
 /// Connects to `host` at a server with this certificate, which sends one byte. The server asks for
@@ -103,8 +108,8 @@ async fn connect(
         }
     };
     let read = async {
-        let (mut read, _write) = tls.connect(host, client).await?.into_split();
-        read.read_u8().await.map_err(|cause| explain(cause, false)).map(drop)
+        let mut stream = tls.connect(host, client).await?;
+        stream.read_u8().await.map_err(|cause| explain(cause, false)).map(drop)
     };
     let (_, result): (_, std::io::Result<()>) = tokio::join!(serve, read);
     result.map_err(|cause| SecurityError::within(&cause).expect("a security error").clone())
@@ -167,10 +172,10 @@ async fn trusted_broker_vouches_for_no_other() {
 async fn checks_can_be_turned_off_one_by_one() {
     let (ca, other) = (ca("Test CA"), ca("Other CA"));
     let server = signed(&ca, params("x", &["a.example"]));
-    let no_hostname = |trusted| TlsSettings { verify_hostname: false, ..trusting(&[trusted]) };
+    let no_hostname = |trusted| with(trusting(&[trusted]), |it| it.verify_hostname = false);
     connect(&Tls::new(no_hostname(&ca)), "localhost", &server, None).await.unwrap();
     assert!(fault(no_hostname(&other), "localhost", &server).await.contains("issued by"));
-    let nothing = TlsSettings { verify_certificate: false, ..TlsSettings::default() };
+    let nothing = with(TlsSettings::default(), |it| it.verify_certificate = false);
     connect(&Tls::new(nothing), "localhost", &server, None).await.unwrap();
 }
 
@@ -186,11 +191,11 @@ async fn client_sends_its_certificate_if_the_server_asks() {
     // The order in the file does not matter.
     let pem = ca.pem() + &client.pem() + &client.key.serialize_pem();
     let identity = vec![TlsSource::Pem(Secret::new(pem))];
-    let known = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) });
+    let known = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity));
     connect(&known, "localhost", &server, Some(&ca)).await.unwrap();
 
     let identity = vec![ca.source(), TlsSource::Pem(Secret::new(client.key.serialize_pem()))];
-    let mixed = Tls::new(TlsSettings { identity, ..trusting(&[&ca]) }).load().unwrap_err();
+    let mixed = Tls::new(with(trusting(&[&ca]), |it| it.identity = identity)).load().unwrap_err();
     assert!(mixed.to_string().ends_with("belongs to none of the certificates"), "{mixed}");
 }
 
@@ -203,7 +208,7 @@ async fn other_protocols_are_recognised() {
         let (mut accepted, _) = listener.accept().await.unwrap();
         accepted.write_all(answer).await.unwrap();
         accepted.shutdown().await.unwrap();
-        let unverified = TlsSettings { verify_certificate: false, ..TlsSettings::default() };
+        let unverified = with(TlsSettings::default(), |it| it.verify_certificate = false);
         let error = Tls::new(unverified).connect("localhost", client).await.err().unwrap();
         match SecurityError::within(&error).unwrap() {
             SecurityError::NotTls => assert!(is_named),
@@ -226,7 +231,7 @@ async fn renewed_files_are_read_without_a_restart() {
         file.as_file().set_modified(modified).unwrap();
     };
     let trusted = vec![TlsSource::Path(file.path().to_owned())];
-    let tls = Tls::new(TlsSettings { trusted, ..TlsSettings::default() });
+    let tls = Tls::new(with(TlsSettings::default(), |it| it.trusted = trusted));
 
     write(&first.pem(), 30);
     assert!(connect(&tls, "localhost", &server, None).await.is_err());
@@ -234,27 +239,4 @@ async fn renewed_files_are_read_without_a_restart() {
     connect(&tls, "localhost", &server, None).await.unwrap();
     write("half a file", 10);
     connect(&tls, "localhost", &server, None).await.expect("the last valid file counts");
-}
-
-#[test]
-fn pem_is_read_in_every_form_that_people_store() {
-    let pair = ca("Test CA");
-    let pem = pair.pem() + &pair.key.serialize_pem();
-    for text in [
-        pem.clone(),
-        pem.replace('\n', "\r\n"),
-        pem.replace('\n', " "),
-        pem.replace('\n', "\\n"),
-        pem.replace('\n', ""),
-        format!("subject=CN = Test CA\n\n{pem}"),
-    ] {
-        let contents = pem::read(&text, None).unwrap();
-        assert_eq!(contents.all_certificates().collect::<Vec<_>>(), [&pair.certificate], "{text}");
-        assert_eq!(contents.keys[0].secret_der(), pair.key.serialized_der());
-    }
-    let key = pair.key.serialize_pem();
-    let damaged = key.replace("-----END", "*-----END");
-    let fault = pem::read(&damaged, None).err().unwrap();
-    assert_eq!(fault.to_string(), "its base64 text is damaged");
-    assert!(pem::read(&key[..key.len() / 2], None).is_err());
 }

@@ -51,7 +51,7 @@ pub(super) async fn run(replica: TieredReplica) {
                 if failures > QUIET_CONFLICTS && error != RemoteError::Outdated {
                     *tier.stall.lock() = Some(error);
                 }
-                (FIRST_PAUSE * 2_u32.pow(failures.min(16) - 1)).min(interval)
+                klog_base::backoff(FIRST_PAUSE, interval, failures - 1)
             }
         };
         let _ = tokio::time::timeout(pause, tier.wake.notified()).await; // either begins a round
@@ -72,8 +72,7 @@ impl TieredReplica {
     pub(super) fn delete_local_copies(&self) -> Result<(), RemoteError> {
         let mut deletion = Deletion::from(self.partition.log().start());
         let now = self.tiering.os.clock.now();
-        let done =
-            tokio::task::block_in_place(|| delete_expired(&self.partition, now, &mut deletion));
+        let done = klog_os::in_place(|| delete_expired(&self.partition, now, &mut deletion));
         DeletionReport::new("local retention deleted segments").add(&self.partition.id, &deletion);
         done.map_err(RemoteError::local)
     }

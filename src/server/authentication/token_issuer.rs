@@ -12,7 +12,8 @@ use tokio::sync::Mutex;
 use klog_auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
 use klog_base::Millis;
 use klog_config::SecurityConfig;
-use klog_net::{KeysError, OAuthUrl, Tls, read_keys, tls_of_issuer};
+use klog_net::{OAuthUrl, Tls};
+use klog_oauth::{KeysError, read_keys, tls_of_issuer};
 
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const ISSUER: &str = "sasl.oauthbearer.expected.issuer";
@@ -151,7 +152,7 @@ impl TokenIssuer {
     /// Reads the keys at once and then regularly, until the broker stops.
     pub async fn run(self: Arc<Self>) {
         let (first, longest) = self.backoff;
-        let mut backoff = first;
+        let mut failures = 0_u32;
         loop {
             let read = async {
                 let _reading = self.reading.lock().await;
@@ -160,16 +161,15 @@ impl TokenIssuer {
             let read = read.await;
             let pause = match read {
                 Ok(_) => {
-                    backoff = first;
+                    failures = 0;
                     self.refresh
                 }
                 Err(cause) => {
-                    if backoff == first {
+                    if failures == 0 {
                         self.report(&cause);
                     }
-                    let pause = backoff;
-                    backoff = (backoff * 2).min(longest).max(first);
-                    pause
+                    failures = failures.saturating_add(1);
+                    klog_base::backoff(first, longest.max(first), failures - 1)
                 }
             };
             tokio::time::sleep(pause).await;

@@ -2,8 +2,7 @@
 //! a file that another program renews.
 
 use std::fmt;
-use std::fs::File;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +13,13 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
 use super::OAuthUrl;
-use super::endpoint::{TokenEndpoint, form_encoded, token_of};
-use crate::{Credential, CredentialSource, Dialer, HttpRequest, RenewingLogin, SecurityError, Tls};
+use super::endpoint::{TokenEndpoint, token_of};
+use crate::{Credential, CredentialSource, RenewingLogin};
 use klog_auth::{SaslCredentials, SaslMechanism};
 use klog_base::Secret;
+use klog_dial::Dialer;
+use klog_http_client::{HttpRequest, form_encoded};
+use klog_tls::{SecurityError, Tls};
 
 /// A longer token fits into no message of a login.
 const MAX_TOKEN_BYTES: u64 = 256 << 10;
@@ -106,7 +108,8 @@ impl CredentialSource for OAuthSettings {
 #[derive(Clone)]
 pub struct OAuthTokens {
     settings: Arc<OAuthSettings>,
-    pub(crate) login: RenewingLogin,
+    #[doc(hidden)]
+    pub login: RenewingLogin,
 }
 
 /// Without the token.
@@ -148,15 +151,7 @@ impl OAuthTokens {
 /// The file cannot be read, or is longer.
 pub async fn read_file(path: &Path, most: u64) -> io::Result<Bytes> {
     let path = path.to_owned();
-    let read = tokio::task::spawn_blocking(move || {
-        let mut text = Vec::new();
-        File::open(path)?.take(most + 1).read_to_end(&mut text)?;
-        match text.len() as u64 > most {
-            true => Err(io::Error::other("the file is too long")),
-            false => Ok(text.into()),
-        }
-    });
-    read.await?
+    Ok(klog_os::blocking(move || klog_os::read_whole_file(&path, most)).await??.into())
 }
 
 #[cfg(test)]
