@@ -94,7 +94,7 @@ fn calls_of_linux_are_in_one_module() {
         "setpriority",
     ];
     for (path, code) in crates().values().flat_map(|row| shipped_sources(&row.folder)) {
-        if !path.starts_with(root().join("src/os/platform")) {
+        if !path.starts_with(root().join("src/common/os/platform")) {
             let found = calls.iter().find(|call| code.contains(**call));
             assert_eq!(found, None, "{} must use klog_os::platform", path.display());
         }
@@ -117,7 +117,7 @@ fn folders_inside_a_crate_import_each_other_without_a_cycle() {
         let between = between.filter(|(from, to)| is_folder(from) && is_folder(to));
         imports.extend(between.map(|(a, b)| (format!("{folder}/{a}"), format!("{folder}/{b}"))));
     }
-    assert!(imports.contains(&("src/node/fetch".into(), "src/node/authorization".into())));
+    assert!(imports.contains(&("src/broker/dispatch/fetch".into(), "src/broker/dispatch/authorization".into())));
     assert_eq!(cycles(imports), BTreeSet::new());
 }
 

@@ -14,7 +14,7 @@ fn routes() -> Vec<(&'static str, Vec<&'static str>)> {
         let path = rest.split_once(']')?.0.split(", ").filter(|it| !it.is_empty());
         Some((method.split('"').nth(1).unwrap_or("_"), path.collect()))
     };
-    include_str!("../../../src/registry/api/mod.rs").lines().filter_map(route).collect()
+    include_str!("../../../src/schemas/registry/api/mod.rs").lines().filter_map(route).collect()
 }
 
 fn referring(schema: Value, name: &str, subject: &str) -> Value {

@@ -1,5 +1,5 @@
 //! Runs klog's simulations for many seeds, and checks with negative controls that they find faults.
-//! `src/simulation/` has the simulations; `src/os/sim/` describes what a crash may do.
+//! `src/testing/simulation/` has the simulations; `src/common/os/sim/` describes what a crash may do.
 //!
 //! `KLOG_LONG=1` runs thousands of seeds, `KLOG_SEEDS=n` sets their number, and `KLOG_SEED=n`
 //! replays one; together the last two run several seeds from one on. `KLOG_TRACE=1` prints what

@@ -1,4 +1,4 @@
-//! The metadata quorum in a simulated cluster: `src/simulation/raft/`.
+//! The metadata quorum in a simulated cluster: `src/testing/simulation/raft/`.
 
 mod controls;
 

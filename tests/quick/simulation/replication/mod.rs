@@ -1,4 +1,4 @@
-//! Replicas of a partition in a simulated cluster: `src/simulation/replication/`.
+//! Replicas of a partition in a simulated cluster: `src/testing/simulation/replication/`.
 
 mod controls;
 mod scenarios;

@@ -1,5 +1,5 @@
 //! A broker's process: it applies the metadata and works on its log in the background, as
-//! `src/broker` does.
+//! `src/broker/startup` does.
 
 use std::rc::Rc;
 use std::sync::Arc;

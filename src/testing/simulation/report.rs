@@ -37,7 +37,7 @@ pub fn observe(mut world: impl Simulated) -> Report {
 }
 
 fn found(Panic { message, place }: Panic) -> Finding {
-    let is_check = place.contains("src/simulation/");
+    let is_check = place.contains("src/testing/simulation/");
     let invariant = if is_check { "MatchesModel" } else { "NoPanic" };
     Finding { invariant: invariant.to_owned(), detail: format!("{message}\n{place}") }
 }

@@ -80,7 +80,7 @@ fn documentation_of_every_key_ends_with_its_default() {
 
 #[test]
 fn page_lists_every_key_with_its_documentation() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/configuration.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/configuration.md");
     let mut page = fs::read_to_string(&path).expect("the page can be read");
     for (name, table) in [
         ("broker", broker_table()),

@@ -80,7 +80,7 @@ fn panic_in_a_simulation_becomes_a_finding() {
     })
     .unwrap();
     assert_eq!(invariant, "NoPanic");
-    assert!(detail.contains("src/os/sim/rng.rs:"), "{detail}");
+    assert!(detail.contains("src/common/os/sim/rng.rs:"), "{detail}");
 }
 
 #[test]
