@@ -82,16 +82,12 @@
 #[doc(inline)]
 pub use klog_client as client;
 #[doc(inline)]
-pub use klog_testing as testing;
+pub use klog_test_broker as testing;
 
-#[doc(hidden)]
-pub use klog_api::for_every_request;
 #[doc(hidden)]
 pub use klog_auth as auth;
 #[doc(hidden)]
 pub use klog_base as base;
-#[doc(hidden)]
-pub use klog_broker as broker;
 #[doc(hidden)]
 pub use klog_config as config;
 #[doc(hidden)]
@@ -99,11 +95,15 @@ pub use klog_forensics as forensics;
 #[doc(hidden)]
 pub use klog_group as group;
 #[doc(hidden)]
-pub use klog_http as http;
+pub use klog_handlers::for_every_request;
+#[doc(hidden)]
+pub use klog_http_server as http;
+#[doc(hidden)]
+pub use klog_image as meta;
 #[doc(hidden)]
 pub use klog_log as log;
 #[doc(hidden)]
-pub use klog_meta as meta;
+pub use klog_startup as broker;
 #[doc(hidden)]
 pub mod net {
     pub use klog_http_client::{HttpAnswer, HttpError, HttpPool, HttpRequest, HttpUrl, PoolError};

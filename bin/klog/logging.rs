@@ -5,7 +5,7 @@ use std::io::IsTerminal as _;
 
 use clap::{ArgAction, Args, ValueEnum};
 use klog_base::shortened;
-use klog_broker::{Loggers, ROOT_LOGGER};
+use klog_startup::{Loggers, ROOT_LOGGER};
 use tracing::Subscriber;
 use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
@@ -84,13 +84,27 @@ pub enum Color {
 
 const MAX_FIELD_BYTES: usize = 4096;
 
-/// The modules of a broker that log, with dots, as Kafka's tools name loggers.
-const MODULES: [&str; 6] =
-    ["klog.audit", "klog.broker", "klog.log", "klog.net", "klog.quorum", "klog.cmd"];
-
-/// The modules of the logger `klog.broker`.
-const BROKER: [&str; 7] =
-    ["api", "broker", "cluster", "controller", "coordinator", "partition", "server"];
+/// The loggers that an operator can set, named as Kafka's tools expect, each with its crates.
+const LOGGERS: [(&str, &[&str]); 6] = [
+    ("klog.audit", &["audit"]),
+    (
+        "klog.broker",
+        &[
+            "connections",
+            "controller",
+            "coordinator",
+            "dispatch",
+            "handlers",
+            "interbroker",
+            "partition",
+            "startup",
+        ],
+    ),
+    ("klog.log", &["log"]),
+    ("klog.net", &["http_client", "net", "oauth", "tls"]),
+    ("klog.quorum", &["quorum"]),
+    ("klog.cmd", &["cli::"]),
+];
 
 /// Applies the options to all output.
 pub fn apply(args: &LogArgs) {
@@ -125,7 +139,7 @@ pub fn start_broker(args: &LogArgs) -> Loggers {
     let (filter_now, handle) = reload::Layer::new(filter(&levels));
     tracing_subscriber::registry().with(lines()).with(filter_now).init();
     let own = levels.map(|(logger, level)| (logger, Some(level)));
-    let inherited = MODULES.map(|logger| (logger, None));
+    let inherited = LOGGERS.map(|(logger, _)| (logger, None));
     Loggers::new(own.into_iter().chain(inherited), move |levels| {
         if let Err(error) = handle.reload(filter(levels)) {
             tracing::error!(%error, "cannot change the log levels");
@@ -139,12 +153,14 @@ fn levels(own: LevelFilter) -> [(&'static str, LevelFilter); 2] {
 }
 
 fn filter(levels: &[(&'static str, LevelFilter)]) -> Targets {
-    levels.iter().fold(Targets::new(), |filter, (logger, level)| match *logger {
-        ROOT_LOGGER => filter.with_default(*level),
-        "klog.broker" => {
-            filter.with_targets(BROKER.map(|part| (["klog", part].join("::"), *level)))
+    levels.iter().fold(Targets::new(), |filter, &(logger, level)| {
+        match LOGGERS.iter().find(|(name, _)| *name == logger) {
+            Some((_, crates)) => {
+                filter.with_targets(crates.iter().map(|it| (format!("klog::{it}"), level)))
+            }
+            None if logger == ROOT_LOGGER => filter.with_default(level),
+            None => filter.with_target(logger, level),
         }
-        target => filter.with_target(target.replace('.', "::"), *level),
     })
 }
 

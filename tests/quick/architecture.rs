@@ -1,5 +1,6 @@
-//! The rules of ARCHITECTURE.md that the compiler cannot see: its table matches the manifests, pure crates do no I/O, folders
-//! import each other without a cycle, no command imports another, and the files that it names exist.
+//! The rules of ARCHITECTURE.md that the compiler cannot see: its tables match the manifests, wings
+//! and folders use each other without a cycle, pure crates do no I/O, and the files that it names
+//! exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,42 +16,64 @@ const TERMINAL_CRATES: [&str; 6] =
 const IMPURE: [&str; 6] =
     ["tokio", "std::fs", "std::net", "SystemTime::now", "Instant::now", "rustix"];
 
-/// A row of the table of crates.
+/// A row of a wing's table.
 #[derive(Debug, PartialEq)]
 struct Crate {
-    rank: u32,
+    wing: String,
     folder: String,
     is_pure: bool,
     is_optimised: bool,
 }
 
 #[test]
-fn table_lists_every_crate() {
-    let folders = fs::read_dir(root().join("src")).expect("src is a folder");
-    let folders = folders.map(|entry| entry.expect("src is listable").path());
-    let names = folders.filter(|it| it.is_dir()).map(|it| it.file_name().unwrap().to_owned());
-    let names = names.map(|name| name.into_string().expect("a name in UTF-8"));
-    let names: BTreeSet<String> = names.chain(["cli".to_owned()]).collect();
-    assert_eq!(names, crates().into_keys().collect());
+fn tables_list_every_crate() {
+    let mut found = BTreeSet::from(["bin/klog".to_owned()]);
+    walk(&root().join("src"), &mut |path| {
+        let folder = path.parent().expect("a file is in a folder");
+        if folder.join("Cargo.toml").exists() {
+            found.insert(folder.strip_prefix(root()).unwrap().display().to_string());
+        }
+    });
+    assert_eq!(found, crates().into_values().map(|row| row.folder).collect());
 }
 
 #[test]
-fn crates_depend_only_on_lower_ranks() {
+fn wings_use_only_the_earlier_wings_that_they_name() {
     let crates = crates();
-    let mut checked = 0;
-    for (name, row) in &crates {
-        let manifest = read(&format!("{}/Cargo.toml", row.folder));
-        let dependencies = manifest.split("[dependencies]").nth(1).unwrap_or_default();
-        for dependency in dependencies.lines().filter_map(|line| line.split(['.', ' ']).next()) {
-            if let Some(other) = dependency.strip_prefix("klog-") {
-                assert!(crates[other].rank < row.rank, "{name} depends on {other}");
-                checked += 1;
+    let mut earlier = BTreeSet::new();
+    for (wing, section) in wings() {
+        let sentence = section.lines().find(|line| line.starts_with("Uses ")).expect("its wings");
+        let named = sentence.split([' ', ',', '.']).map(str::to_owned);
+        let named: BTreeSet<String> = named.filter(|word| earlier.contains(word)).collect();
+        let mut used = BTreeSet::new();
+        for row in crates.values().filter(|row| row.wing == wing) {
+            for dependency in dependencies(row) {
+                let is_for_terminals = TERMINAL_CRATES.contains(&dependency.as_str());
+                assert!(!is_for_terminals, "only the commands may use {dependency}: {row:?}");
+                used.extend(dependency.strip_prefix("klog-").map(|it| crates[it].wing.clone()));
             }
-            let is_allowed = name == "cli" || !TERMINAL_CRATES.contains(&dependency);
-            assert!(is_allowed, "{name} depends on {dependency}, which only the commands may use");
         }
+        used.remove(&wing);
+        assert_eq!(used, named, "the wings that {wing} uses");
+        earlier.insert(wing);
     }
-    assert!(checked > 100, "only {checked} dependencies were found");
+    assert_eq!(earlier.len(), 10);
+}
+
+/// The names in a crate's `[dependencies]`.
+fn dependencies(row: &Crate) -> Vec<String> {
+    let manifest = read(&format!("{}/Cargo.toml", row.folder));
+    let lines = manifest.split("[dependencies]").nth(1).unwrap_or_default().lines();
+    let lines = lines.take_while(|line| !line.starts_with('['));
+    lines.filter_map(|line| line.split(['.', ' ']).next()).map(str::to_owned).collect()
+}
+
+#[test]
+fn no_crate_has_over_30000_lines() {
+    for Crate { folder, .. } in crates().into_values() {
+        let lines: usize = shipped_sources(&folder).iter().map(|(_, it)| it.lines().count()).sum();
+        assert!(lines <= 30_000, "{folder} has {lines} lines without its tests");
+    }
 }
 
 #[test]
@@ -117,7 +140,10 @@ fn folders_inside_a_crate_import_each_other_without_a_cycle() {
         let between = between.filter(|(from, to)| is_folder(from) && is_folder(to));
         imports.extend(between.map(|(a, b)| (format!("{folder}/{a}"), format!("{folder}/{b}"))));
     }
-    assert!(imports.contains(&("src/broker/dispatch/fetch".into(), "src/broker/dispatch/authorization".into())));
+    assert!(imports.contains(&(
+        "src/broker/dispatch/fetch".into(),
+        "src/broker/dispatch/authorization".into()
+    )));
     assert_eq!(cycles(imports), BTreeSet::new());
 }
 
@@ -172,12 +198,17 @@ fn cycles(mut imports: BTreeSet<(String, String)>) -> BTreeSet<(String, String)>
 
 #[test]
 fn files_named_in_the_documents_exist() {
+    let crates = crates();
+    let is_in_crate = |path: &str| {
+        let (name, file) = path.split_once('/').unwrap_or_default();
+        crates.get(name).is_some_and(|row| root().join(&row.folder).join(file).exists())
+    };
     for page in ["ARCHITECTURE.md", "CONTRIBUTING.md"] {
         let text = read(page);
         let words = text.split(|c: char| !(is_word(c) || "/.<>-".contains(c)));
         let missing: Vec<&str> = words
             .filter(|word| word.ends_with(".rs") && !word.contains('<'))
-            .filter(|word| !root().join(word).exists() && !root().join("src").join(word).exists())
+            .filter(|word| !root().join(word).exists() && !is_in_crate(word))
             .collect();
         assert!(missing.is_empty(), "{page} names files that do not exist: {missing:?}");
         assert!(text.contains(".rs") || page != "ARCHITECTURE.md", "{page} names no file");
@@ -204,17 +235,38 @@ fn links_between_documents_lead_to_files() {
     assert!(links > 10, "only {links} links were found");
 }
 
-/// The rows of the table: `| rank | `name` | … | pure or not | optimised or not |`.
+/// The name and the text of each wing's section, in the order of the page.
+fn wings() -> Vec<(String, String)> {
+    let page = read("ARCHITECTURE.md");
+    let sections = page.split("\n### ").skip(1).filter_map(|section| section.split_once('\n'));
+    let wings = sections.filter(|(title, _)| root().join("src").join(title).is_dir());
+    wings.map(|(title, text)| (title.to_owned(), text.to_owned())).collect()
+}
+
+/// The command line, and the rows of the tables: `| `name` | job | invariants | kind |`.
 fn crates() -> BTreeMap<String, Crate> {
-    let row = |line: &str| {
-        let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-        let [_, rank, name, .., io, optimised, _] = cells[..] else { return None };
-        let name = name.strip_prefix('`')?.strip_suffix('`')?;
-        let folder = if name == "cli" { "bin/klog".to_owned() } else { format!("src/{name}") };
-        let (is_pure, is_optimised) = (io == "pure", !optimised.is_empty());
-        Some((name.to_owned(), Crate { rank: rank.parse().ok()?, folder, is_pure, is_optimised }))
-    };
-    read("ARCHITECTURE.md").lines().filter_map(row).collect()
+    let folder = "bin/klog".to_owned();
+    let cli = Crate { wing: "bin".to_owned(), folder, is_pure: false, is_optimised: false };
+    let mut crates = BTreeMap::from([("cli".to_owned(), cli)]);
+    for (wing, section) in wings() {
+        for line in section.lines().filter(|line| line.starts_with("| `")) {
+            let cells: Vec<&str> = line.split('|').map(str::trim).collect();
+            let [_, name, _, _, kind, _] = cells[..] else { panic!("{line} is no row") };
+            let name = name.trim_matches('`');
+            let row = Crate {
+                wing: wing.clone(),
+                folder: if name == wing {
+                    format!("src/{wing}")
+                } else {
+                    format!("src/{wing}/{name}")
+                },
+                is_pure: kind.contains("pure"),
+                is_optimised: kind.contains("optimised"),
+            };
+            crates.insert(name.to_owned(), row);
+        }
+    }
+    crates
 }
 
 /// The part of a source file above its tests.

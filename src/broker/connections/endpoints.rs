@@ -5,7 +5,7 @@
 use std::net::SocketAddr;
 
 use klog_config::{BrokerConfig, Listener as Address, SecurityProtocol};
-use klog_meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
+use klog_image::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
 use klog_net::ListenerName;
 
 /// A broker's endpoint for clients of a listener; `None` if it has none.

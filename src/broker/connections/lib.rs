@@ -44,7 +44,7 @@ use self::heavy_pool::HeavyPool;
 use self::quotas::{Admission, ClientQuotas, ConnectionRates};
 use self::request_stats::RequestStats;
 use klog_config::BrokerConfig;
-use klog_meta::effective_config;
+use klog_image::effective_config;
 use klog_net::{
     Connection, ConnectionLimits, DescriptorLimits, Listener, ListenerName, LogRateLimiter,
     MemoryPool, raise_descriptor_limit, split_descriptors,

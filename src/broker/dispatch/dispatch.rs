@@ -12,11 +12,11 @@ use super::node::Node;
 use super::quirks;
 use super::served::{Listeners, Served};
 use klog_base::{Cursor, ErrorCode};
-use klog_meta::Image;
-use klog_server::reply::frame;
-use klog_server::{
-    Answer, Dispatched, Origin, Refusal, Reply, RequestQuota, Server, Service, time_polls,
+use klog_connections::reply::frame;
+use klog_connections::{
+    Answer, Dispatched, Origin, Proof, Refusal, Reply, RequestQuota, Server, Service, time_polls,
 };
+use klog_image::Image;
 use klog_wire::alter_configs::AlterConfigsRequest;
 use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
 use klog_wire::envelope::EnvelopeRequest;
@@ -110,7 +110,9 @@ fn dispatch(node: &Arc<Node>, origin: Origin, bytes: Bytes) -> Result<Dispatched
         let node = node.clone();
         return Ok(Dispatched::Later(Box::pin(async move {
             let cluster = node.cluster.as_ref().ok_or(Refusal::Closed)?;
-            let response = cluster.forward(bytes, &origin).await?;
+            let principal = origin.principal.to_forwarded(origin.proof == Proof::Token);
+            let response = cluster.forward(bytes, principal, origin.peer.ip()).await;
+            let response = response.map_err(Refusal::Forward)?;
             if let Some(throttle) = &origin.throttle {
                 throttle.follow_controller(&node.server.quotas, key, version, &response);
             }

@@ -8,9 +8,9 @@ use bytestring::ByteString;
 
 use crate::Node;
 use klog_base::TopicId;
-use klog_meta::Image;
+use klog_connections::endpoints::endpoint;
+use klog_image::Image;
 use klog_net::ListenerName;
-use klog_server::endpoints::endpoint;
 
 /// A leader's address, for the clients of a listener.
 #[derive(Clone, Debug)]

@@ -1,6 +1,6 @@
 //! The path of a request through a node. `dispatch` applies the limits, the forwarding and the
 //! permissions of the API's row, and calls its handler with the [`Node`]. Only [`produce`] and
-//! [`fetch`] are here, because they are the path of a record; `klog-api` has the other handlers and
+//! [`fetch`] are here, because they are the path of a record; `klog-handlers` has the other handlers and
 //! the table. Handlers hold no lock over an `.await`, and acknowledge no record that the node could
 //! lose.
 

@@ -6,18 +6,18 @@ use std::sync::{Arc, Weak};
 use super::authorization::Authorizer;
 use super::served::Served;
 use klog_base::{ErrorCode, TopicId};
-use klog_cluster::Cluster;
+use klog_connections::{Loggers, Server, serve_listener};
 use klog_controller::Controller;
 use klog_coordinator::{
     CoordinatorTopic, GroupCoordinator, Loader, MarkerWriter, ProducerIds, ShareLeader,
     StateClient, TopicCreator, TransactionCoordinator,
 };
-use klog_meta::{Command, NewTopic, Refused, effective_config, topic_defaults};
+use klog_image::{Command, NewTopic, Refused, effective_config, topic_defaults};
+use klog_interbroker::Cluster;
 use klog_net::Listener;
 use klog_partition::{RoleChange, Storage};
 use klog_quorum::SubmitError;
 use klog_replica::Transition;
-use klog_server::{Loggers, Server, serve_listener};
 use klog_telemetry::Telemetry;
 
 /// The parts of a node that handlers use. Config, metadata and partitions are those of `storage`.

@@ -3,8 +3,8 @@
 
 use crate::Call;
 use klog_base::ErrorCode;
+use klog_connections::Reply;
 use klog_raft::{Fetch, FetchSnapshot, QuorumApi, Request};
-use klog_server::Reply;
 use klog_wire::fetch::{FetchRequest, FetchResponse};
 
 /// The longest wait of a Fetch, and the most records in a response.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::authorization::Right;
 use super::node::Node;
-use klog_server::{Dispatched, Origin, Refusal};
+use klog_connections::{Dispatched, Origin, Refusal};
 use klog_wire::{Api, RequestHeader};
 
 /// A served API.

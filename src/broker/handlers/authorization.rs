@@ -1,13 +1,13 @@
 //! The guards of requests. Each request has a [`Guarded`] implementation: from its row in the table
 //! of APIs, or beside its handler.
 
-pub use klog_node::authorization::*;
+pub use klog_dispatch::authorization::*;
 
 use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC};
 use klog_base::ErrorCode;
-use klog_node::Call;
-use klog_node::dispatch::Handler;
-use klog_server::Reply;
+use klog_connections::Reply;
+use klog_dispatch::Call;
+use klog_dispatch::dispatch::Handler;
 use klog_wire::Request;
 
 /// A request whose rights are known.

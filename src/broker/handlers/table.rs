@@ -3,12 +3,12 @@
 //! `tests/ci` asks klog and Apache Kafka with each of these rights alone.
 
 use super::columns::apis;
-use klog_node::produce::PRODUCE;
+use klog_dispatch::produce::PRODUCE;
 
 apis! { $
     // librdkafka up to 2.11 does not compress for a broker that does not advertise v0.
-    produce::ProduceRequest, 3..=13 from 0, Brokers, (in klog_node);
-    fetch::FetchRequest, 4..=18, Both, (in klog_node);
+    produce::ProduceRequest, 3..=13 from 0, Brokers, (in klog_dispatch);
+    fetch::FetchRequest, 4..=18, Both, (in klog_dispatch);
     list_offsets::ListOffsetsRequest, 1..=11, Brokers, (guarded LIST_OFFSETS = Describe Topic);
     // To create a topic, one Create is enough.
     metadata::MetadataRequest, 0..=13, Brokers,
@@ -191,4 +191,5 @@ apis! { $
     unregister_controller::UnregisterControllerRequest, 0..=0, Forwarded, (needs Alter Cluster);
 }
 
-const _: () = assert!((APIS[APIS.len() - 1].api.key as usize) < klog_server::request_stats::KEYS);
+const _: () =
+    assert!((APIS[APIS.len() - 1].api.key as usize) < klog_connections::request_stats::KEYS);

@@ -13,9 +13,9 @@ use super::roles::{NO_LEADER, register};
 use super::start_error::StartError;
 use super::waiting::Waiting;
 use klog_base::{Protection, host_port};
-use klog_cluster::Registered;
-use klog_meta::METADATA_VERSION_FEATURE;
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_image::METADATA_VERSION_FEATURE;
+use klog_interbroker::Registered;
 use klog_quorum::{ControllerStore, MetadataStore};
 
 const NO_LEADER_TO_COPY: &str =

@@ -19,6 +19,7 @@ use super::quorum_membership::QuorumMembership;
 use super::waiting::Waiting;
 use klog_base::{Protection, TopicId, host_port, millis};
 use klog_config::{BrokerConfig, Listener as Address};
+use klog_connections::SaslListeners;
 use klog_log::file_names::{BOOTSTRAP_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use klog_log::{MetaPropertiesFile, partition_of, read_meta_properties};
 use klog_net::{Listener, is_local_host};
@@ -26,7 +27,6 @@ use klog_os::Os;
 use klog_quorum::{
     Arrival, Heard, NodeFacts, Surveyed, has_no_metadata, is_rejoining, metadata_partition, survey,
 };
-use klog_server::SaslListeners;
 
 /// The pause between two questions to the other controllers grows by the first value, up to the second.
 pub(super) const PAUSES: (Duration, Duration) =

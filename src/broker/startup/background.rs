@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klog_api::handlers::common::{tokens, trash};
 use klog_base::millis;
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_handlers::handlers::common::{tokens, trash};
 use klog_os::steady_ms;
 use klog_partition::upkeep;
 

@@ -13,9 +13,9 @@ use tokio::time::Instant;
 use super::start_error::StartError;
 use klog_base::{LeaderEpoch, Order as _, TopicId, count, millis, quoted};
 use klog_config::{BrokerConfig, Topology};
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{Command, ConfigResource, Image, Tiered};
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{Command, ConfigResource, Image, Tiered};
 use klog_partition::Tiering;
 use klog_remote::catalog::{
     ClusterDocument, GroupOffset, TopicDocument, offset_copies, store_offsets, topic_folder,

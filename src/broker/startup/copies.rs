@@ -16,11 +16,11 @@ use super::start_error::StartError;
 use super::waiting::Waiting;
 use klog_base::{Protection, quoted};
 use klog_config::BrokerConfig;
+use klog_connections::SaslListeners;
 use klog_log::{MetaPropertiesFile, read_meta_properties};
 use klog_net::{ConnectionSettings, Listener};
 use klog_os::Os;
 use klog_quorum::{Heard, Memory, NodeFacts, Surveyed, Survivor, copy_of, set_copy_of, survey};
-use klog_server::SaslListeners;
 
 /// The nodes of a new copy that start together find each other within this time.
 const GATHER: Duration = Duration::from_secs(2);

@@ -39,11 +39,11 @@ pub use self::start_error::StartError;
 pub use self::takeover::{
     TakeoverError, adopt_id, find as find_takeover, warnings as takeover_warnings,
 };
-pub use klog_api::APIS;
-pub use klog_node::{Listeners, Right, Served};
-pub use klog_server::listener_tls::load as load_certificates;
-pub use klog_server::loggers::ROOT as ROOT_LOGGER;
-pub use klog_server::self_check::check as check_self;
-pub use klog_server::{
+pub use klog_connections::listener_tls::load as load_certificates;
+pub use klog_connections::loggers::ROOT as ROOT_LOGGER;
+pub use klog_connections::self_check::check as check_self;
+pub use klog_connections::{
     ListenerTlsError, Loggers, NodeLinks, SecuredListener, SelfRefusal, sasl_listeners,
 };
+pub use klog_dispatch::{Listeners, Right, Served};
+pub use klog_handlers::APIS;

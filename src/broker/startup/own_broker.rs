@@ -1,11 +1,11 @@
 //! Registers the broker of the controller's own process, before the controller listens.
 
-use klog_cluster::Registered;
 use klog_config::BrokerConfig;
-use klog_meta::records::nodes::RegisterBrokerRecord;
-use klog_meta::{
+use klog_image::records::nodes::RegisterBrokerRecord;
+use klog_image::{
     Answer, ClusterAnswer, ClusterCommand, Command, Joining, claimed_features, proven_epoch,
 };
+use klog_interbroker::Registered;
 use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 
 /// Registers the broker, and returns its broker epoch.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use klog_base::with_causes;
 use klog_config::Topology;
-use klog_node::Node;
+use klog_dispatch::Node;
 use klog_quorum::ControllerStore;
 use klog_zookeeper::{Ensemble, Projection, ProjectionError};
 

@@ -4,10 +4,10 @@ use std::net::{IpAddr, SocketAddr};
 
 use klog_base::{BrokerId, TopicId, host_port};
 use klog_config::{BrokerConfig, Listener};
-use klog_meta::records::nodes::BrokerEndpoint;
+use klog_connections::{NodeLinks, controller_endpoint};
+use klog_image::records::nodes::BrokerEndpoint;
 use klog_net::{ConnectionSettings, is_local_host};
 use klog_quorum::{Arrival, QuorumSettings};
-use klog_server::{NodeLinks, controller_endpoint};
 
 #[derive(Clone, Debug, Default)]
 pub struct QuorumMembership {

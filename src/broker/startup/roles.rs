@@ -17,15 +17,15 @@ use super::start_error::StartError;
 use super::takeover;
 use super::waiting::Waiting;
 use klog_base::{Protection, with_causes};
-use klog_cluster::{
+use klog_config::{BrokerConfig, ClusterConfig, Topology};
+use klog_connections::{NodeLinks, SaslListeners, endpoints};
+use klog_interbroker::{
     self as cluster, RegisterError, Registered, last_broker_epoch, new_incarnation, observe,
 };
-use klog_config::{BrokerConfig, ClusterConfig, Topology};
 use klog_log::LogDir;
 use klog_os::Os;
 use klog_partition::HighWatermarks;
 use klog_quorum::{ControllerLink, ControllerStore, MetadataStore};
-use klog_server::{NodeLinks, SaslListeners, endpoints};
 
 /// The broker epoch before the registration.
 pub const UNREGISTERED: i64 = -1;
@@ -57,7 +57,7 @@ impl Starting<'_> {
         let controllers = (&*cluster.controllers, &links.controllers);
         let observed = async {
             tokio::select! {
-                observer = observe(config, os, cluster, links) => Ok(observer?),
+                observer = observe(config, os, cluster, &links.controllers) => Ok(observer?),
                 twin = until_controller_has_id(config, os, controllers) => Err(StartError::from(twin)),
             }
         };

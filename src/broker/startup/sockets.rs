@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::roles::blocking_or_panic;
 use super::start_error::StartError;
 use klog_config::{BrokerConfig, Listener as Address, Topology};
+use klog_connections::{SecuredListener, listener_tls};
 use klog_net::{BindError, ConnectionLimits, Listener};
 use klog_os::Os;
-use klog_server::{SecuredListener, listener_tls};
 
 pub struct Sockets {
     pub clients: Vec<Arc<Listener>>,

@@ -16,16 +16,16 @@ use super::sockets::Sockets;
 use super::start_error::StartError;
 use super::waiting::Waiting;
 use super::{background, catalog, retirement, stored_configs, takeover};
-use klog_cluster::{self as cluster, Cluster, Registered};
 use klog_config::{BrokerConfig, Topology};
+use klog_connections::{Loggers, NodeLinks, Server, sasl_listeners};
 use klog_controller::Controller;
 use klog_coordinator::CoordinatorTopic;
+use klog_dispatch::Node;
+use klog_interbroker::{self as cluster, Cluster, Registered};
 use klog_net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
-use klog_node::Node;
 use klog_os::{Os, Tasks};
 use klog_partition::{FolderOwner, Partitions, Replication, Storage, Tiering, dir_moves};
 use klog_quorum::{ControllerStore, copy_of};
-use klog_server::{Loggers, NodeLinks, Server, sasl_listeners};
 
 /// A running broker.
 #[derive(Debug)]
@@ -131,8 +131,14 @@ impl Broker {
             };
         let Sockets { clients, controllers, addresses, secured, limits } = sockets;
         let server = Server::new((config, os), store, (sasl, secured), limits);
-        let node =
-            Node::new(storage, server, klog_api::APIS, (cluster, controller), cluster_id, loggers);
+        let node = Node::new(
+            storage,
+            server,
+            klog_handlers::APIS,
+            (cluster, controller),
+            cluster_id,
+            loggers,
+        );
         let (store, place) = own.unzip();
         let expelled = watch::Sender::new(None);
         let this = Broker { node: node.clone(), store, addresses, metrics, expelled };

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use super::identity_error::IdentityError;
 use super::metrics::TokenError;
 use super::takeover::TakeoverError;
-use klog_cluster::RegisterError;
 use klog_config::{ConfigError, IgnoredProtections};
+use klog_connections::ListenerTlsError;
+use klog_interbroker::RegisterError;
 use klog_log::file_names::META_PROPERTIES;
 use klog_log::{LogDirError, MetaProperties, StorageError};
 use klog_net::BindError;
 use klog_quorum::{StartError as MetadataError, SubmitError, SurvivorError};
-use klog_server::ListenerTlsError;
 
 /// The reason why a broker does not start.
 #[derive(Debug, thiserror::Error)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::roles::blocking_or_panic;
 use super::start::Broker;
+use klog_dispatch::Node;
+use klog_image::{BrokerChange, ClusterCommand, Command};
 use klog_log::StorageError;
-use klog_meta::{BrokerChange, ClusterCommand, Command};
-use klog_node::Node;
 use klog_partition::close;
 use klog_quorum::MetadataStore;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use klog_config::{BrokerConfig, IgnoredProtections, TopicConfig, Topology, topic_key};
-use klog_meta::{ConfigResource, Image, UNCLEAN_ELECTIONS};
+use klog_image::{ConfigResource, Image, UNCLEAN_ELECTIONS};
 use klog_partition::Storage;
 
 /// Warns of settings in the node's file that count only as configs of the whole cluster, because the

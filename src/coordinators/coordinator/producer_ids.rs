@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use klog_auth::Principal;
 use klog_base::{ErrorCode, with_causes};
-use klog_meta::Command;
+use klog_image::Command;
 use klog_net::ClientRateLimiter;
 use klog_quorum::{MetadataStore, SubmitError};
 

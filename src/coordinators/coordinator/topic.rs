@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::id_partitioner::IdPartitioner;
 use klog_base::{Offset, PartitionIndex, TopicPartition};
 use klog_config::{BrokerConfig, Topology};
+use klog_image::{Image, NewTopic};
 use klog_log::ReadError;
-use klog_meta::{Image, NewTopic};
 use klog_partition::Partition;
 use klog_record::control::ControlRecord;
 use klog_record::{

@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use klog_config::BrokerConfig;
-use klog_meta::records::nodes::BrokerEndpoint;
-use klog_meta::{ClusterAnswer, ClusterCommand, Command, Image, Sessions};
+use klog_image::records::nodes::BrokerEndpoint;
+use klog_image::{ClusterAnswer, ClusterCommand, Command, Image, Sessions};
 use klog_os::{Tasks, steady_ms};
 use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 
@@ -65,7 +65,7 @@ impl Controller {
             store,
             cluster_id,
             endpoint,
-            features: klog_meta::claimed_features(config),
+            features: klog_image::claimed_features(config),
             probes_machines: config.is_default("broker.session.timeout.ms"),
             heard_at: Mutex::default(),
             session_ms: config.broker_session_ms,

@@ -9,8 +9,8 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 use super::{Controller, fence_expired};
-use klog_meta::asks_for_probes;
-use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_image::asks_for_probes;
+use klog_image::records::nodes::RegisterBrokerRecord;
 use klog_net::{SUSPECT_AFTER, is_machine_gone};
 use klog_quorum::MetadataStore;
 

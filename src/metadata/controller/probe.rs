@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::{Controller, fence_expired};
-use klog_meta::records::nodes::RegisterBrokerRecord;
+use klog_image::records::nodes::RegisterBrokerRecord;
 use klog_quorum::MetadataStore;
 use klog_wire::broker_registration::BrokerRegistrationRequest;
 

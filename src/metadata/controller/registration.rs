@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Controller;
-use klog_meta::ClusterCommand;
+use klog_image::ClusterCommand;
 use klog_quorum::MetadataStore;
 use klog_wire::controller_registration::ControllerRegistrationRequest;
 

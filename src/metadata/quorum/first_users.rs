@@ -5,10 +5,10 @@ use std::path::Path;
 
 use super::snapshot::{self, Content};
 use super::start_error::StartError;
+use klog_image::records::security::UserScramCredentialRecord;
+use klog_image::{METADATA_VERSION, MetadataRecord};
 use klog_log::StorageError;
 use klog_log::file_names::{BOOTSTRAP_CHECKPOINT, META_PROPERTIES};
-use klog_meta::records::security::UserScramCredentialRecord;
-use klog_meta::{METADATA_VERSION, MetadataRecord};
 use klog_os::Os;
 
 /// The reason why no user was written.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use super::snapshot::{self, Content, SnapshotId};
 use klog_base::{BrokerId, Millis, TopicId};
+use klog_image::{METADATA_VERSION, MetadataRecord};
 use klog_log::{MetaProperties, StorageError, write_meta_properties};
-use klog_meta::{METADATA_VERSION, MetadataRecord};
 use klog_os::Os;
 use klog_raft::{Endpoints, KRAFT_VERSIONS};
 use klog_record::control::{ControlRecord, Voter};

@@ -7,7 +7,7 @@ use bytestring::ByteString;
 
 use klog_base::TopicId;
 use klog_config::Listener as Address;
-use klog_meta::{CLAIMED_FEATURES, RESERVATION_RACK};
+use klog_image::{CLAIMED_FEATURES, RESERVATION_RACK};
 use klog_net::{ConnectionError, ConnectionSettings, RequestConnection};
 use klog_os::Os;
 use klog_wire::broker_registration::{BrokerRegistrationRequest, Listener};

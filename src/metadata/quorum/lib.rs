@@ -1,5 +1,5 @@
 //! The metadata store: it makes decisions about the cluster's metadata durable, in one
-//! order for all nodes. A caller passes a [`Command`] to [`MetadataStore::submit`]. `meta` decides
+//! order for all nodes. A caller passes a [`Command`] to [`MetadataStore::submit`]. `image` decides
 //! on the newest image; the store commits the records, publishes the new image, and then answers.
 //! [`ControllerStore`] is a node of the quorum. [`Observer`] follows the controllers of a cluster.
 //!
@@ -42,7 +42,7 @@ pub use survey::{CONTROLLERS, Heard, KnownNode, NodeFacts, Surveyed, survey, sur
 pub use survivor::{Survivor, SurvivorError};
 
 use klog_base::{ErrorCode, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
-use klog_meta::{Answer, Command, Image, Refused};
+use klog_image::{Answer, Command, Image, Refused};
 use published::Published;
 
 /// The future answer to a submitted command.

@@ -6,8 +6,8 @@ use super::metadata_log::MetadataLog;
 use super::snapshot::{self, SnapshotId};
 use super::start_error::StartError;
 use klog_base::Offset;
+use klog_image::{Image, METADATA_VERSION_FEATURE, MetadataRecord, cluster_min_isr};
 use klog_log::{LogDir, StorageError, file_names};
-use klog_meta::{Image, METADATA_VERSION_FEATURE, MetadataRecord, cluster_min_isr};
 use klog_raft::{LogSummary, VoterHistory};
 use klog_record::control::{ControlRecord, Voter};
 
@@ -181,8 +181,8 @@ pub fn in_batches(records: Vec<MetadataRecord>) -> Vec<Vec<MetadataRecord>> {
 }
 
 fn formatting(image: &Image, formatted: &[MetadataRecord]) -> Vec<MetadataRecord> {
-    use klog_meta::FEATURES;
-    use klog_meta::records::cluster::FeatureLevelRecord;
+    use klog_image::FEATURES;
+    use klog_image::records::cluster::FeatureLevelRecord;
     // Kafka's controllers begin a cluster in several batches.
     let aborted =
         image.has_transaction().then(|| MetadataRecord::AbortTransaction(Default::default()));

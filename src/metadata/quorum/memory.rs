@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use super::metadata_partition;
 use klog_base::{Offset, TopicId};
+use klog_image::Image;
 use klog_log::StorageError;
 use klog_log::file_names::{
     COPY_OF, LOG_SUFFIX, METADATA_COMMITTED, METADATA_SNAPSHOT_SUFFIX, REJOINING,
 };
-use klog_meta::Image;
 use klog_os::{Disk, DiskFile, OpenMode};
 
 /// In place of a time: `klog cluster recover` has forked the history.

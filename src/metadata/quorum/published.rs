@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use klog_base::host_port;
-use klog_meta::Image;
+use klog_image::Image;
 use klog_raft::Raft;
 
 #[derive(Debug)]

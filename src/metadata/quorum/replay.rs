@@ -2,7 +2,7 @@
 
 use super::snapshot::MAX_BATCH_BYTES;
 use klog_base::{LeaderEpoch, Offset};
-use klog_meta::{Image, MetadataRecord, RecordError, ReplayError};
+use klog_image::{Image, MetadataRecord, RecordError, ReplayError};
 use klog_raft::AppendedBatch;
 use klog_record::control::{ControlError, ControlRecord};
 use klog_record::{Batch, BatchError, ReadRecordsError, Record, records};

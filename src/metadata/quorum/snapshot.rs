@@ -7,9 +7,9 @@ use bytes::Bytes;
 
 use super::start_error::StartError;
 use klog_base::{LeaderEpoch, Millis, Offset, Order as _};
+use klog_image::{MetadataRecord, RecordError, remove_newer_fields};
 use klog_log::StorageError;
 use klog_log::file_names::METADATA_SNAPSHOT_SUFFIX;
-use klog_meta::{MetadataRecord, RecordError, remove_newer_fields};
 use klog_os::{Disk, OpenMode};
 use klog_raft::LogEnd;
 use klog_record::control::{ControlError, ControlRecord};

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use super::replay::ApplyError;
 use super::snapshot::SnapshotError;
 use klog_base::{Offset, quoted, with_causes};
+use klog_image::ReplayError;
 use klog_log::{AppendError, OpenError, ReadError, StorageError};
-use klog_meta::ReplayError;
 use klog_record::BuildError;
 
 /// The reason why the metadata store does not start.

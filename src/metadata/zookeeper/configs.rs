@@ -6,9 +6,9 @@ use bytestring::ByteString;
 use serde::Deserialize;
 
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
-use klog_meta::ResourceKind;
-use klog_meta::records::cluster::ConfigRecord;
-use klog_meta::records::security::{ClientQuotaRecord, EntityData};
+use klog_image::ResourceKind;
+use klog_image::records::cluster::ConfigRecord;
+use klog_image::records::security::{ClientQuotaRecord, EntityData};
 use klog_quota::{EntityType, QuotaKey};
 
 /// The name of a znode that is for all names without one of their own.

@@ -8,9 +8,9 @@ use serde::de::DeserializeOwned;
 
 use super::{configs, topics, users};
 use klog_base::TopicId;
-use klog_meta::MetadataRecord;
-use klog_meta::ResourceKind;
-use klog_meta::records::cluster::ProducerIdsRecord;
+use klog_image::MetadataRecord;
+use klog_image::ResourceKind;
+use klog_image::records::cluster::ProducerIdsRecord;
 
 /// A znode's content.
 #[derive(Clone, Debug, Default)]

@@ -8,8 +8,8 @@ use std::time::Duration;
 use super::client::CreateMode::{Ephemeral, Persistent};
 use super::client::{CallError, Patience, ZooKeeperClient};
 use super::{Ensemble, Znode, znodes};
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{Image, Topic};
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{Image, Topic};
 
 /// ZooKeeper removes the znodes of a dead node after this time.
 const SESSION: Duration = Duration::from_secs(6);

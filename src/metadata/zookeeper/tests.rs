@@ -1,11 +1,11 @@
 use super::*;
 use klog_auth::{Operation, PatternType, Permission, ResourceType};
-use klog_meta::records::cluster::ConfigRecord;
-use klog_meta::records::security::{
+use klog_image::records::cluster::ConfigRecord;
+use klog_image::records::security::{
     AccessControlEntryRecord, ClientQuotaRecord, UserScramCredentialRecord,
 };
-use klog_meta::records::topics::{PartitionRecord, TopicRecord};
-use klog_meta::{Image, MetadataRecord as Record};
+use klog_image::records::topics::{PartitionRecord, TopicRecord};
+use klog_image::{Image, MetadataRecord as Record};
 
 const ID: &str = "AAAAAAAAAAAAAAAAAAAACQ";
 
@@ -93,7 +93,7 @@ fn znodes_become_records() {
     };
     let quota = |client: Option<Option<&str>>, key: &str, value| {
         let part = |entity_type: &'static str, name: Option<&str>| {
-            klog_meta::records::security::EntityData {
+            klog_image::records::security::EntityData {
                 entity_type: entity_type.into(),
                 entity_name: name.map(Into::into),
                 ..Default::default()

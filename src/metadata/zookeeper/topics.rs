@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
 use klog_base::{TopicId, TopicName};
-use klog_meta::records::topics::{PartitionRecord, TopicRecord};
+use klog_image::records::topics::{PartitionRecord, TopicRecord};
 
 const TOPICS: &str = "/brokers/topics";
 

@@ -9,8 +9,8 @@ use super::configs::{add_quotas, configs_in, decoded};
 use super::old_cluster::{InvalidZnode, OldCluster, Znodes};
 use klog_auth::{Operation, PatternType, Permission, ResourceType, SaslMechanism, ScramCredential};
 use klog_base::TopicId;
-use klog_meta::records::security::AccessControlEntryRecord;
-use klog_meta::scram_record;
+use klog_image::records::security::AccessControlEntryRecord;
+use klog_image::scram_record;
 use klog_quota::EntityType;
 
 const USERS: &str = "/config/users";

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use klog_base::TopicName;
-use klog_meta::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{ConfigResource, Image, Topic};
+use klog_image::records::nodes::{BrokerEndpoint, RegisterBrokerRecord};
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{ConfigResource, Image, Topic};
 
 /// The names of the security protocols, by their numbers in the metadata.
 const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];

@@ -19,7 +19,7 @@ use super::fetcher::fetch_version;
 use super::out_of_range::start_of_replica;
 use super::{ClusterContext, PeerError};
 use klog_base::{ErrorCode, LeaderEpoch, Offset, TopicId, group_by_topic, with_causes};
-use klog_meta::{allows_unclean, last_unclean_epoch};
+use klog_image::{allows_unclean, last_unclean_epoch};
 use klog_net::{ConnectionError, RequestConnection};
 use klog_partition::Partition;
 use klog_replica::{Compared, Comparison, FetchPosition};

@@ -10,9 +10,9 @@ use std::sync::atomic::Ordering;
 
 use super::ClusterContext;
 use klog_base::{Offset, Protection, quoted, with_causes};
+use klog_image::{allows_unclean, last_unclean_epoch};
 use klog_log::file_names::LOG_SUFFIX;
 use klog_log::{ReadError, StorageError, path_in};
-use klog_meta::{allows_unclean, last_unclean_epoch};
 use klog_partition::Partition;
 use klog_record::split_fetched;
 use klog_replica::FetchPosition;

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 use super::fetcher::TopicIdPartition;
 use klog_base::{TopicId, with_causes};
-use klog_meta::{ClusterCommand, Command, ReplicaDir};
+use klog_image::{ClusterCommand, Command, ReplicaDir};
 use klog_partition::Storage;
 use klog_wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, request};
 

@@ -13,7 +13,7 @@ use super::apply::{Fetched, Outcome, apply_all};
 use super::fetch_session::{FetchSession, SessionChanges};
 use super::{ClusterContext, PeerError, out_of_range};
 use klog_base::{ErrorCode, Offset, TopicId, with_causes};
-use klog_meta::Image;
+use klog_image::Image;
 use klog_net::{ConnectionSettings, Link, RequestConnection};
 use klog_os::event_loops::Seat;
 use klog_partition::Partition;

@@ -12,7 +12,6 @@ use super::Cluster;
 use klog_base::{ErrorCode, with_causes};
 use klog_os::Chunk;
 use klog_quorum::ControllerLink;
-use klog_server::{Origin, Proof, Refusal};
 use klog_wire::SecretBytes;
 use klog_wire::envelope::EnvelopeRequest;
 
@@ -38,30 +37,34 @@ impl Cluster {
         self.controller_versions.load_full()
     }
 
-    /// Sends a request to the active controller, and returns the response as a frame.
+    /// Sends a client's request to the active controller, and returns the response as a frame.
     ///
     /// # Errors
-    /// `Forward`: no controller answered, or it does not know the request. The connection is closed,
-    /// and the client tries again.
-    pub async fn forward(&self, request: Bytes, origin: &Origin) -> Result<Vec<Chunk>, Refusal> {
+    /// The reason, if no controller answered or it does not know the request.
+    pub async fn forward(
+        &self,
+        request: Bytes,
+        principal: Bytes,
+        client: IpAddr,
+    ) -> Result<Vec<Chunk>, String> {
         let envelope = EnvelopeRequest {
             request_data: SecretBytes(request),
-            request_principal: Some(origin.principal.to_forwarded(origin.proof == Proof::Token)),
-            client_host_address: match origin.peer.ip() {
+            request_principal: Some(principal),
+            client_host_address: match client {
                 IpAddr::V4(address) => Bytes::copy_from_slice(&address.octets()),
                 IpAddr::V6(address) => Bytes::copy_from_slice(&address.octets()),
             },
             ..Default::default()
         };
         let answer = self.controller.call(&envelope, TIMEOUT).await;
-        let answer = answer.map_err(|error| Refusal::Forward(with_causes(&error)))?;
+        let answer = answer.map_err(|error| with_causes(&error))?;
         match (ErrorCode::from_wire(answer.error_code), answer.response_data) {
             (ErrorCode::None, Some(SecretBytes(response))) => {
                 let mut length = BytesMut::with_capacity(4);
                 length.put_i32(i32::try_from(response.len()).unwrap_or(i32::MAX));
                 Ok(vec![Chunk::Bytes(length.freeze()), Chunk::Bytes(response)])
             }
-            (code, _) => Err(Refusal::Forward(format!("the controller answered {code}"))),
+            (code, _) => Err(format!("the controller answered {code}")),
         }
     }
 }

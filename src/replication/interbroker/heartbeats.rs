@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use super::ClusterContext;
 use klog_base::{ErrorCode, TopicId, millis, with_causes};
 use klog_config::BrokerConfig;
-use klog_meta::PROBE_MARK;
+use klog_image::PROBE_MARK;
 use klog_os::Os;
 use klog_quorum::ControllerLink;
 use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;

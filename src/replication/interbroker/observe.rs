@@ -5,16 +5,16 @@ use std::sync::Arc;
 use klog_base::{BrokerId, TopicId};
 use klog_config::{BrokerConfig, ClusterConfig};
 use klog_log::LogDir;
+use klog_net::ConnectionSettings;
 use klog_os::Os;
 use klog_quorum::{Observer, ObserverSettings, StartError as MetadataError};
-use klog_server::NodeLinks;
 
 /// Reads the metadata of a cluster from its controllers.
 pub async fn observe(
     config: &BrokerConfig,
     os: &Os,
     cluster: &ClusterConfig,
-    links: &NodeLinks,
+    connection: &ConnectionSettings,
 ) -> Result<Arc<Observer>, MetadataError> {
     let settings = ObserverSettings {
         os: os.clone(),
@@ -23,7 +23,7 @@ pub async fn observe(
         cluster_id: None,
         probes_machines: config.is_default("controller.quorum.fetch.timeout.ms"),
         controllers: cluster.controllers.clone(),
-        connection: links.controllers.clone(),
+        connection: connection.clone(),
     };
     Observer::start(settings).await
 }

@@ -9,7 +9,6 @@ use parking_lot::Mutex;
 use klog_base::host_port;
 use klog_net::{ConnectionError, ConnectionSettings, Link, ListenerName, RequestConnection};
 use klog_quorum::MetadataStore;
-use klog_server::endpoints::endpoint;
 use klog_wire::Request;
 
 /// Time limit of a request to another broker.
@@ -75,7 +74,7 @@ impl Peers {
     /// The same for a broker that may be fenced.
     pub fn registered_address(&self, broker: i32) -> Option<String> {
         let image = self.store.image();
-        let at = endpoint(image.broker(broker)?, &self.listener)?;
+        let at = image.broker(broker)?.end_points.iter().find(|at| self.listener.is(&at.name))?;
         Some(host_port(&at.host, at.port))
     }
 

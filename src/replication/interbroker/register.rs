@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use klog_base::{ErrorCode, TopicId, millis, with_causes};
 use klog_config::BrokerConfig;
-use klog_meta::records::nodes::BrokerEndpoint;
-use klog_meta::{BROKER_FEATURES, Image, claimed_features};
+use klog_image::records::nodes::BrokerEndpoint;
+use klog_image::{BROKER_FEATURES, Image, claimed_features};
 use klog_quorum::{ControllerLink, MetadataStore};
 use klog_wire::UnknownTags;
 use klog_wire::broker_registration::BrokerRegistrationRequest;

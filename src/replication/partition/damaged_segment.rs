@@ -1,5 +1,5 @@
 //! A damaged segment, on its way from the read that found the damage to the task that fetches the
-//! segment again from another replica (`cluster/repairs.rs`).
+//! segment again from another replica (`interbroker/repairs.rs`).
 
 use std::path::PathBuf;
 use std::sync::Arc;

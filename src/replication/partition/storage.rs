@@ -12,7 +12,7 @@ use super::partitions::Partitions;
 use super::tiering::Tiering;
 use klog_base::Millis;
 use klog_config::BrokerConfig;
-use klog_meta::{Image, effective_config};
+use klog_image::{Image, effective_config};
 use klog_os::{Os, Tasks};
 use klog_quorum::MetadataStore;
 

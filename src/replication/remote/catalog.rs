@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Condition, Listing, RemoteError, RemoteFolder};
 use klog_base::{Order as _, TopicId, TopicName};
 use klog_config::BucketUrl;
-use klog_meta::MAX_NEW_PARTITIONS;
+use klog_image::MAX_NEW_PARTITIONS;
 
 const CLUSTER: &str = "cluster.json";
 const TOPIC: &str = "topic.json";

@@ -1,5 +1,5 @@
 use klog_base::LeaderEpoch;
-use klog_meta::records::topics::PartitionRecord;
+use klog_image::records::topics::PartitionRecord;
 
 /// A partition's replicas, as the controller decided them.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]

@@ -17,7 +17,7 @@ use super::State;
 use super::api::{self, ApiError, Body, Outcome, Request, Rights};
 use super::records::Change;
 use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
-use klog_http::Budget;
+use klog_http_server::Budget;
 use klog_record::{
     AnyBatch, Batch, BatchBuilder, BatchOptions, BatchProducer, MAX_DECOMPRESSED_BYTES, split_any,
 };

@@ -5,7 +5,7 @@
 //! do not see each other's topics. It starts and stops in a fraction of a second.
 //!
 //! ```
-//! # mod klog { pub use {klog_client as client, klog_testing as testing}; }
+//! # mod klog { pub use {klog_client as client, klog_test_broker as testing}; }
 //! use klog::client::{Admin, Client};
 //! use klog::testing::Broker;
 //!
@@ -27,9 +27,9 @@ use tempfile::TempDir;
 use tokio::sync::oneshot;
 
 use klog_base::with_causes;
-use klog_broker::Loggers;
 use klog_config::{BrokerConfig, Entry, Source};
 use klog_os::Os;
+use klog_startup::Loggers;
 
 /// How long requests under way may keep a broker from stopping.
 const STOPS_WITHIN: Duration = Duration::from_secs(10);
@@ -59,7 +59,7 @@ impl Broker {
     /// Starts a broker with these settings, by their names in `server.properties`.
     ///
     /// ```
-    /// # mod klog { pub use klog_testing as testing; }
+    /// # mod klog { pub use klog_test_broker as testing; }
     /// let broker = klog::testing::Broker::start_with(&[
     ///     ("num.partitions", "3"),
     ///     ("auto.create.topics.enable", "false"),
@@ -136,7 +136,7 @@ fn run(
         Err(error) => return drop(started.send(Err(error.to_string()))),
     };
     runtime.block_on(async {
-        match klog_broker::Broker::start(config, Os::real(), Loggers::default()).await {
+        match klog_startup::Broker::start(config, Os::real(), Loggers::default()).await {
             Ok(broker) => {
                 let _ = started.send(Ok(broker.local_addrs()[0]));
                 let _ = stopped.await;

@@ -9,8 +9,8 @@ use super::partition_dir::PartitionDir;
 use super::segment_reader::Segments;
 use super::txn_outcomes::TxnOutcomes;
 use klog_base::{PartitionIndex, TopicId, TopicPartition};
+use klog_image::{Image, MetadataRecord};
 use klog_log::StorageError;
-use klog_meta::{Image, MetadataRecord};
 use klog_os::Disk;
 use klog_record::Record;
 

@@ -6,7 +6,7 @@ use bytestring::ByteString;
 use super::*;
 use klog_base::TopicPartition;
 use klog_group::{CommittedOffset, CoordinatorRecord};
-use klog_meta::MetadataRecord;
+use klog_image::MetadataRecord;
 use klog_record::control::ControlRecord;
 
 fn shown(internal: InternalTopic, key: Option<&[u8]>, value: Option<&[u8]>) -> (String, String) {
@@ -68,7 +68,7 @@ fn record_that_breaks_its_schema_is_shown_as_hex() {
 
 #[test]
 fn metadata_record_shows_ids_and_tagged_fields() {
-    let mut topic = klog_meta::records::topics::PartitionRecord {
+    let mut topic = klog_image::records::topics::PartitionRecord {
         partition_id: 1,
         replicas: vec![1, 2],
         ..Default::default()

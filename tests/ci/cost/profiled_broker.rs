@@ -24,7 +24,7 @@ use harness::listening::{self, Listening};
 use harness::raw::Raw;
 
 /// Callgrind writes a profile when this function is entered. No measured request calls it.
-const MARK: &str = "klog_api::handlers::api_versions::handle";
+const MARK: &str = "klog_handlers::apis::api_versions::handle";
 /// The version of ApiVersions that the marks use.
 const VERSION: i16 = 3;
 /// Measurements per case. The smallest has the least other work in it.

@@ -162,7 +162,7 @@ fn broker_log_levels_change_at_run_time() {
     tool(&broker, CONFIGS, &format!("--alter {loggers} --add-config klog.broker=DEBUG"), "");
     tool(&broker, TOPICS, "--list", "");
     assert!(shown().contains("klog.broker=DEBUG"), "{}", shown());
-    assert!(broker.log().contains("DEBUG klog::server"), "{}", broker.log());
+    assert!(broker.log().contains("DEBUG klog::connections"), "{}", broker.log());
     tool(&broker, CONFIGS, &format!("--alter {loggers} --delete-config klog.broker"), "");
     assert!(shown().contains("klog.broker=INFO"), "{}", shown());
     let unknown = refused(&broker, CONFIGS, &format!("--alter {loggers} --add-config kafka=INFO"));

@@ -69,7 +69,7 @@ pub struct Args {
 }
 
 fn peer(text: &str) -> Result<String, String> {
-    values::server(&klog_broker::joining::with_default_port(text.trim()))
+    values::server(&klog_startup::joining::with_default_port(text.trim()))
 }
 
 #[derive(Serialize)]

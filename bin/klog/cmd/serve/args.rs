@@ -84,7 +84,7 @@ pub struct Args {
         long,
         value_name = "HOST[:PORT],…",
         value_delimiter = ',',
-        value_parser = |text: &str| values::server(&klog_broker::joining::with_default_port(text)),
+        value_parser = |text: &str| values::server(&klog_startup::joining::with_default_port(text)),
         conflicts_with_all = ["join", "controller_listen"]
     )]
     pub peers: Vec<String>,

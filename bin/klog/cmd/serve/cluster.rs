@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail};
 use klog_base::quoted;
-use klog_broker::joining::local::{self, LayoutError, SharedSettings};
+use klog_startup::joining::local::{self, LayoutError, SharedSettings};
 use tokio::sync::{mpsc, watch};
 
 use super::args::Args;

@@ -60,7 +60,7 @@ pub fn cluster_id(args: &Args) -> Option<String> {
 /// Logs the words of Apache Kafka that Testcontainers and scripts wait for. `wanted` is from
 /// [`cluster_id`].
 pub fn announce_start(wanted: Option<String>, metadata_dir: &Path) {
-    let found = klog_broker::joining::properties_in(metadata_dir).map(|it| it.cluster_id);
+    let found = klog_startup::joining::properties_in(metadata_dir).map(|it| it.cluster_id);
     if let Some((wanted, found)) = wanted.zip(found).filter(|(wanted, found)| wanted != found) {
         tracing::warn!("CLUSTER_ID {wanted} is ignored: this node belongs to cluster {found}");
     }

@@ -4,11 +4,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use klog_base::quoted;
-use klog_broker::{IdentityError, StartError};
 use klog_log::LogDirError;
 use klog_log::file_names::META_PROPERTIES;
 use klog_net::BindError;
 use klog_quorum::StartError as MetadataError;
+use klog_startup::{IdentityError, StartError};
 
 use super::takeover;
 use crate::exit::advise;

@@ -15,13 +15,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use klog_base::{TopicName, utc_time};
-use klog_broker::{
-    Broker, Loggers, adopt_id, check_bucket, check_metrics_token, check_self, load_certificates,
-    sasl_listeners,
-};
 use klog_config::{BrokerConfig, Topology};
 use klog_log::partition_of;
 use klog_os::Os;
+use klog_startup::{
+    Broker, Loggers, adopt_id, check_bucket, check_metrics_token, check_self, load_certificates,
+    sasl_listeners,
+};
 
 pub use args::Args;
 

@@ -1,14 +1,14 @@
 //! Turns `--peers`, `--join` and `--controller-listen` into the settings of a node among others.
 
 use anyhow::anyhow;
-use klog_broker::NodeLinks;
-use klog_broker::joining::{
-    Applicant, JoiningError, PeerList, Reservation, Settings, controller_address, properties_in,
-    provisional_settings,
-};
 use klog_client::Role;
 use klog_config::{BrokerConfig, Entry};
 use klog_quorum::{JoinError, JoinLinks};
+use klog_startup::NodeLinks;
+use klog_startup::joining::{
+    Applicant, JoiningError, PeerList, Reservation, Settings, controller_address, properties_in,
+    provisional_settings,
+};
 
 use super::args::Args;
 use super::hints::{CONTROLLER_PORT, OTHER_CLUSTER};
@@ -110,7 +110,7 @@ async fn join(args: &Args, mut settings: Settings, nodes: &[String]) -> anyhow::
         only_checks: args.only_checks(),
     };
     let (of_cluster, reserved) =
-        klog_broker::joining::join(applicant, nodes).await.map_err(explain)?;
+        klog_startup::joining::join(applicant, nodes).await.map_err(explain)?;
     settings.extend(of_cluster);
     Ok(Neighbours { settings, has_id_by_place: false, reserved })
 }
@@ -125,7 +125,7 @@ fn own_listeners(args: &Args) -> anyhow::Result<Settings> {
         };
     }
     let configured = settings::entries(args)?;
-    klog_broker::joining::own_listeners(
+    klog_startup::joining::own_listeners(
         args.listen.as_deref(),
         args.controller_listen.as_deref(),
         &configured,

@@ -6,10 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
 use klog_base::{Order as _, decode_properties, decode_text};
-use klog_broker::sasl_listeners;
 use klog_config::{
     BrokerConfig, ConfigError, Entry, Key, Loaded, Source, parse_properties, parse_yaml,
 };
+use klog_startup::sasl_listeners;
 use serde::Serialize;
 
 use super::args::Args;

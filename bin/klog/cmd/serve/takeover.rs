@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use klog_broker::{TakeoverError, find_takeover, takeover_warnings};
 use klog_config::BrokerConfig;
 use klog_os::Os;
+use klog_startup::{TakeoverError, find_takeover, takeover_warnings};
 use klog_zookeeper::ZooKeeperError;
 
 use crate::exit::advise;

@@ -8,7 +8,7 @@ use klog_auth::{
 };
 use klog_base::{Order as _, Secret};
 use klog_client::{SaslMechanism, ScramUser};
-use klog_meta::scram_record;
+use klog_image::scram_record;
 use klog_os::Os;
 use klog_quorum::{FirstUsersError, add_first_users};
 

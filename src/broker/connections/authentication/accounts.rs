@@ -9,7 +9,7 @@ use klog_auth::{
     TokenOwner,
 };
 use klog_base::Secret;
-use klog_meta::Image;
+use klog_image::Image;
 use klog_net::ListenerName;
 use klog_os::Os;
 use klog_quorum::MetadataStore;

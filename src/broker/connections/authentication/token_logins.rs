@@ -9,7 +9,7 @@ use klog_auth::{
     DelegationOwner, Principal, SaslMechanism, ScramCredential, token_credential, token_hmac,
 };
 use klog_base::{Millis, Secret, millis};
-use klog_meta::{Image, is_token_expired};
+use klog_image::{Image, is_token_expired};
 
 /// With fewer credentials, none is removed.
 const MIN_KEPT: usize = 1000;

@@ -25,7 +25,7 @@ pub use self::throttle::{Throttle, time_polls};
 
 use klog_base::Counter;
 use klog_config::BrokerConfig;
-use klog_meta::Image;
+use klog_image::Image;
 use klog_os::steady_ms;
 use klog_quota::{QuotaKey, QuotaLimits, SampledRate, TokenBucket, Windows};
 
@@ -154,8 +154,8 @@ fn image_with(
     key: QuotaKey,
     value: f64,
 ) -> Arc<Image> {
-    use klog_meta::MetadataRecord;
-    use klog_meta::records::security::{ClientQuotaRecord, EntityData};
+    use klog_image::MetadataRecord;
+    use klog_image::records::security::{ClientQuotaRecord, EntityData};
 
     let entity_name = name.map(Into::into);
     let entity = EntityData { entity_type: entity_type.into(), entity_name, ..Default::default() };

@@ -22,9 +22,9 @@ use super::node::Node;
 use klog_auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
 use klog_base::{ErrorCode, TopicId};
 use klog_config::BrokerConfig;
-use klog_meta::Image;
+use klog_connections::{Origin, Reply};
+use klog_image::Image;
 use klog_net::ClientLogLimiter;
-use klog_server::{Origin, Reply};
 use klog_wire::{Fields, Request};
 
 /// A resource name that Kafka asks about to find out whether a client may use any resource.

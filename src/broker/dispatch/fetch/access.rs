@@ -7,7 +7,7 @@ use crate::Node;
 use crate::authorization::{Access, Checked, Right};
 use klog_auth::{CLUSTER_NAME, Operation, ResourceType};
 use klog_base::ErrorCode;
-use klog_server::Origin;
+use klog_connections::Origin;
 use klog_wire::fetch::{FetchRequest, FetchResponse};
 
 pub const FETCH: Right = Right::new(Operation::Read, ResourceType::Topic);

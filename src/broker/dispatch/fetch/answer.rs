@@ -5,8 +5,8 @@ use super::{FetchOptions, FetchedPartition, is_urgent};
 use crate::Node;
 use crate::leader_hints::{LeaderEndpoint, LeaderHints};
 use klog_base::ErrorCode;
+use klog_connections::Answer;
 use klog_partition::{FetchPlan, PlannedPartition, ReportedOffsets, Served};
-use klog_server::Answer;
 use klog_wire::Records;
 use klog_wire::fetch::{FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint};
 

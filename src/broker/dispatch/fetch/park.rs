@@ -14,9 +14,9 @@ use super::{
     watch,
 };
 use crate::Node;
+use klog_connections::Answer;
 use klog_os::Deadline;
 use klog_partition::FetchPlan;
-use klog_server::Answer;
 use klog_wire::fetch::FetchResponse;
 
 const FEW_PARTITIONS: usize = 16;

@@ -35,6 +35,8 @@ use crate::dispatch::{self, Call, Handler};
 use crate::leader_hints::LeaderHints;
 use crate::partition_lookup;
 use klog_base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
+use klog_connections::Reply;
+use klog_connections::{Dispatched, Origin, Refusal};
 use klog_coordinator::{
     Admission, InTransaction, PendingAdmission, TxnRefusal, begin_verification,
 };
@@ -42,8 +44,6 @@ use klog_log::{Verification, VerificationGuard};
 use klog_net::ListenerName;
 use klog_partition::{Appended, Partition, TopicLogs, Unacknowledged};
 use klog_record::{Batch, Checked, Codec};
-use klog_server::Reply;
-use klog_server::{Dispatched, Origin, Refusal};
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Records;
 use klog_wire::RequestHeader;

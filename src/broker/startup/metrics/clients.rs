@@ -3,7 +3,7 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use klog_node::Node;
+use klog_dispatch::Node;
 
 const HELP: &str = "Pushed by a client";
 

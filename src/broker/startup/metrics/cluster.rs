@@ -4,7 +4,7 @@ use std::fmt::Result;
 
 use super::writer::MetricsWriter;
 use klog_config::Topology;
-use klog_node::Node;
+use klog_dispatch::Node;
 
 /// Totals of the partitions that this broker leads.
 #[derive(Default)]

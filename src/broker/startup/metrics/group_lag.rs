@@ -9,8 +9,8 @@ use bytestring::ByteString;
 
 use klog_base::{Millis, Offset, TopicId, TopicPartition};
 use klog_config::ShareReset;
-use klog_meta::share_group_config;
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_image::share_group_config;
 use klog_partition::{Partition, Slot, TopicLogs};
 
 /// The most log lookups per scrape.

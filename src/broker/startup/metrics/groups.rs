@@ -5,7 +5,7 @@ use std::fmt::Result;
 use super::group_lag::{self, GroupStats, GroupTopic, Lag};
 use super::row_limit::{OTHERS, RowLimit};
 use super::writer::MetricsWriter;
-use klog_node::Node;
+use klog_dispatch::Node;
 
 /// Groups with longer names get no rows of their own: a name may have 32 kB.
 const MAX_NAME_BYTES: usize = 255;

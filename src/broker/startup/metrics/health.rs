@@ -2,10 +2,10 @@
 
 use crate::admission::SAFE_VOTERS;
 use klog_base::count;
-use klog_http::Page;
-use klog_meta::Image;
-use klog_meta::records::topics::PartitionRecord;
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_http_server::Page;
+use klog_image::Image;
+use klog_image::records::topics::PartitionRecord;
 use klog_quorum::QuorumView;
 
 /// The phase of a node's life.

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::row_limit::{OTHERS, RowLimit};
 use super::writer::MetricsWriter;
 use klog_base::{Order as _, TopicName};
+use klog_dispatch::Node;
 use klog_log::LogDir;
-use klog_node::Node;
 use klog_partition::{Slot, TopicLogs};
 
 /// Totals of the partitions of a topic, a directory or the node.

@@ -39,12 +39,12 @@ use super::start_error::StartError;
 use super::waiting::Waiting;
 use klog_base::TopicName;
 use klog_config::BrokerConfig;
-use klog_http::{Page, PageRequest, PageSource, Server, TlsConfigs};
+use klog_connections::SecuredListener;
+use klog_connections::listener_tls::METRICS;
+use klog_dispatch::Node;
+use klog_http_server::{Page, PageRequest, PageSource, Server, TlsConfigs};
 use klog_net::{BindError, bind_host};
-use klog_node::Node;
 use klog_os::Os;
-use klog_server::SecuredListener;
-use klog_server::listener_tls::METRICS;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 

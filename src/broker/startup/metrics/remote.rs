@@ -3,7 +3,7 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use klog_node::Node;
+use klog_dispatch::Node;
 
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let Some(tiering) = &node.tiering else { return Ok(()) };

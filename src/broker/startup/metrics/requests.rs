@@ -3,11 +3,11 @@
 use std::fmt::Result;
 
 use super::writer::MetricsWriter;
-use klog_api::APIS;
 use klog_base::{Counter, Histogram};
-use klog_node::{Node, Served};
+use klog_connections::{ApiStats, CloseReason};
+use klog_dispatch::{Node, Served};
+use klog_handlers::APIS;
 use klog_quota::QuotaKey;
-use klog_server::{ApiStats, CloseReason};
 
 /// The totals of one API.
 struct ApiTotals {

@@ -4,7 +4,7 @@ use std::fmt::Result;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::writer::MetricsWriter;
-use klog_node::Node;
+use klog_dispatch::Node;
 
 pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let ((sessions, held), stats) = (node.shares.load(), node.shares.stats());

@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use klog_http::ApiRequest;
+use klog_http_server::ApiRequest;
 use klog_registry::api::ApiError;
 
 /// A page can make a browser send forms and text to any address, but not JSON.

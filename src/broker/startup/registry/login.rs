@@ -17,11 +17,11 @@ use klog_auth::{
     scram_salted_password,
 };
 use klog_base::Secret;
-use klog_http::ApiRequest;
+use klog_connections::BrokerAccounts;
+use klog_dispatch::Node;
+use klog_http_server::ApiRequest;
 use klog_net::{ListenerName, ListenerTls};
-use klog_node::Node;
 use klog_registry::api::ApiError;
-use klog_server::BrokerAccounts;
 
 const MAX_VERIFIED: usize = 10_000;
 

@@ -14,12 +14,12 @@ use rustls::ServerConfig;
 use self::login::Logins;
 use self::store::SchemasTopic;
 use super::start_error::StartError;
-use klog_api::handlers::create_topics::may_create;
 use klog_auth::{CLUSTER_NAME, Operation, Principal, ResourceType};
 use klog_config::{BrokerConfig, Topology};
-use klog_http::{Api, ApiRequest, BodyError, Page, Server};
+use klog_dispatch::{Access, Node, Right};
+use klog_handlers::handlers::create_topics::may_create;
+use klog_http_server::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{ConnectionPermit, bind_host};
-use klog_node::{Access, Node, Right};
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
 use klog_registry::{MAX_RECORD_BYTES, Registry};
 
@@ -151,7 +151,7 @@ impl Api for Service {
     }
 
     fn login_time(&self) -> Option<Duration> {
-        (!self.logins.is_open()).then_some(klog_server::LOGIN_TIME)
+        (!self.logins.is_open()).then_some(klog_connections::LOGIN_TIME)
     }
 
     async fn answer(&self, request: &mut ApiRequest) -> Page {

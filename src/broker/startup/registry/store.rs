@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use klog_base::{ErrorCode, Millis, Offset, TopicId, with_causes};
-use klog_meta::{ConfigResource, NewTopic};
-use klog_node::Node;
+use klog_dispatch::Node;
+use klog_image::{ConfigResource, NewTopic};
 use klog_partition::{Partition, Slot};
 use klog_record::{Batch, Checked};
 use klog_registry::{MAX_RECORD_BYTES, Store, StoreError, TopicEnd};

@@ -14,7 +14,7 @@
 //!    for a disk or a lock goes through [`aside`], [`LoopMutex`] or [`blocking`](fn@crate::blocking).
 //! 2. **A busy task takes turns.** Bytes that have already arrived need no waiting, so tokio would
 //!    not switch. A connection calls `take_turn` (`net/turns.rs`) once its `TimeSlice`
-//!    (`server/time_slice.rs`) is over, and between the parts of a long response.
+//!    (`connections/time_slice.rs`) is over, and between the parts of a long response.
 //! 3. **A task moves only in [`Seat::rebalance`],** between two requests and while it sends nothing.
 //!    Its sockets belong to the old loop, so the task then moves them too.
 //! 4. **A task polls each of its pending [`Deadline`](crate::Deadline)s whenever it is polled.** A
@@ -22,7 +22,7 @@
 //!    but reports its time at each poll, so one that a poll skips can miss the alarm for ever.
 //!    `select!` and [`within`](crate::within) are safe. The deadline recognises the task by the address
 //!    of its waker; under another waker, as in `FuturesUnordered`, it sets a timer of its own.
-//! 5. **A connection's task waits only through its `Responses`** (`server/responses.rs`). The same
+//! 5. **A connection's task waits only through its `Responses`** (`connections/responses.rs`). The same
 //!    task sends the responses, so a plain `.await` holds them back, and skips their deadlines.
 //! 6. **A task that runs for each request watches a [`StopSignal`](crate::StopSignal),** not the token
 //!    itself, whose locks all threads share. [`Tasks`](crate::Tasks) drops a task at any `.await` when

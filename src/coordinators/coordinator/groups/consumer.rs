@@ -11,7 +11,7 @@ use klog_group::{
     ConsumerGroup, ConsumerGroupError, ConsumerGroupRecord, ConsumerGroupSettings,
     CoordinatorRecord, Group, Heartbeat, HeartbeatReply,
 };
-use klog_meta::{GROUP_VERSION_FEATURE, group_config};
+use klog_image::{GROUP_VERSION_FEATURE, group_config};
 
 impl GroupCoordinator {
     /// Whether the cluster's `group.version` allows the consumer protocol.

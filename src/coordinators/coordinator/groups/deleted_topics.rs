@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::{CoordinatedGroup, GroupCoordinator};
 use klog_base::{TopicId, TopicName};
 use klog_group::CoordinatorRecord;
-use klog_meta::Image;
+use klog_image::Image;
 
 /// The start of a hidden name. The topic's id follows.
 const HIDDEN: &str = "__klog_trash.";

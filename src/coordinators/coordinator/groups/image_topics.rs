@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::GroupCoordinator;
 use klog_base::TopicId;
 use klog_group::Topics;
-use klog_meta::Image;
+use klog_image::Image;
 
 /// Numbers the metadata images: the last one seen, and its number.
 #[derive(Debug, Default)]

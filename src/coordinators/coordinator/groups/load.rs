@@ -8,7 +8,7 @@ use super::partition::{CoordinatedGroup, GroupPartition};
 use crate::id_partitioner::IdPartitioner;
 use crate::leadership::Leadership;
 use klog_group::{ClassicGroup, Group};
-use klog_meta::Image;
+use klog_image::Image;
 
 impl GroupCoordinator {
     /// Loads partitions, and serves each as soon as possible. Drops the offsets of topics that

@@ -10,8 +10,8 @@ use super::{CoordinatedGroup, GroupCoordinator, GroupPartition, SharedGroup};
 use crate::leadership::Durable;
 use klog_base::{ErrorCode, PartitionIndex, TopicPartition};
 use klog_group::{CommittedOffset, Committer, CoordinatorRecord, Group};
+use klog_image::Topic;
 use klog_log::VerificationGuard;
-use klog_meta::Topic;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 
 /// An OffsetCommit or a TxnOffsetCommit.

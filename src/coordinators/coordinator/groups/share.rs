@@ -15,7 +15,7 @@ use klog_group::{
     ConsumerGroupError, CoordinatorRecord, Group, ShareGroup, ShareGroupRecord, ShareGroupSettings,
     ShareHeartbeat, ShareHeartbeatReply, StateChange, StatePartition,
 };
-use klog_meta::{SHARE_VERSION_FEATURE, share_group_config};
+use klog_image::{SHARE_VERSION_FEATURE, share_group_config};
 use klog_share::ShareKey;
 
 /// A change that its group has stored as an intent. The group makes no other one until this one has

@@ -11,7 +11,7 @@ use klog_base::{ErrorCode, shortened};
 use klog_config::StreamsGroupConfig;
 use klog_group::streams::{StreamsHeartbeat, StreamsHeartbeatReply, StreamsSettings};
 use klog_group::{ConsumerGroupError, CoordinatorRecord, Group, Now, StreamsGroup};
-use klog_meta::{ConfigResource, STREAMS_VERSION_FEATURE, effective_config};
+use klog_image::{ConfigResource, STREAMS_VERSION_FEATURE, effective_config};
 
 impl GroupCoordinator {
     /// Checks that the cluster's `streams.version` allows Streams groups.

@@ -17,7 +17,7 @@ use super::read::led;
 use super::state_client::StateClient;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_config::ShareGroupConfig;
-use klog_meta::{Image, NewTopic, share_group_config};
+use klog_image::{Image, NewTopic, share_group_config};
 use klog_os::event_loops::LoopMutex;
 use klog_os::steady_ms;
 use klog_share::ShareKey;

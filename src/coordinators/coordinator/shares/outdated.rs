@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::partition::SharePartition;
 use klog_base::ErrorCode;
-use klog_meta::last_unclean_epoch;
+use klog_image::last_unclean_epoch;
 use klog_os::steady_ms;
 
 /// A share partition without a write for so long compares itself with the stored state.

@@ -9,7 +9,7 @@ use super::store::ShareCoordinator;
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
 use klog_base::{ErrorCode, backoff};
-use klog_cluster::Peers;
+use klog_interbroker::Peers;
 use klog_partition::Storage;
 use klog_share::{ShareKey, ShareState, StateRange, StateUpdate};
 use klog_wire::{

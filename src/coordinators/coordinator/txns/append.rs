@@ -12,8 +12,8 @@ use super::{InTransaction, TransactionCoordinator};
 use crate::leadership::{Durable, until_durable};
 use crate::topic::CoordinatorTopic;
 use klog_base::{ErrorCode, Order as _, TopicPartition, group_by_topic};
-use klog_cluster::Peers;
-use klog_meta::verifies_transactions;
+use klog_image::verifies_transactions;
+use klog_interbroker::Peers;
 use klog_txn::TxnVersion;
 use klog_wire::add_partitions_to_txn::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,

@@ -37,8 +37,8 @@ use super::leadership::Durable;
 use super::led_partitions::LedPartitions;
 use super::producer_ids::ProducerIds;
 use klog_base::{ErrorCode, TopicPartition};
-use klog_cluster::Peers;
-use klog_meta::TRANSACTION_VERSION_FEATURE;
+use klog_image::TRANSACTION_VERSION_FEATURE;
+use klog_interbroker::Peers;
 use klog_partition::Storage;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 

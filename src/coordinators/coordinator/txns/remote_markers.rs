@@ -9,7 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::markers::Marker;
 use klog_base::{ErrorCode, TopicPartition, group_by_topic};
-use klog_cluster::Peers;
+use klog_interbroker::Peers;
 use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerResult, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
 };

@@ -4,7 +4,7 @@
 use super::member::Member;
 use crate::published::ParentCalls;
 use klog_base::{Offset, Protection, TopicId};
-use klog_meta::{Fork, Generation, Image, MetadataRecord};
+use klog_image::{Fork, Generation, Image, MetadataRecord};
 use klog_os::{Os, steady_ms};
 use klog_raft::Request;
 

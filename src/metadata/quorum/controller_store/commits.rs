@@ -7,8 +7,8 @@ use crate::load::{first_records, in_batches};
 use crate::replay::{ApplyError, apply_batch};
 use crate::{StartError, SubmitError};
 use klog_base::{ErrorCode, Offset, with_causes};
+use klog_image::{CHANGEABLE_VOTERS, Command, Image, Refused};
 use klog_log::AppendError;
-use klog_meta::{CHANGEABLE_VOTERS, Command, Image, Refused};
 use klog_raft::{Input, KRAFT_VERSIONS};
 use klog_record::control::ControlRecord;
 

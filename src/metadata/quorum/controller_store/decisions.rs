@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use super::{Decided, Reply, not_active};
 use crate::SubmitError;
 use klog_base::Offset;
-use klog_meta::{Answer, Image};
+use klog_image::{Answer, Image};
 
 pub struct Decisions {
     /// The image with all decisions.

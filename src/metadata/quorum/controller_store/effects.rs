@@ -10,7 +10,7 @@ use super::member::Member;
 use crate::metadata_log::MetadataLog;
 use crate::{StartError, snapshot};
 use klog_base::{ErrorCode, with_causes};
-use klog_meta::Image;
+use klog_image::Image;
 use klog_os::steady_ms;
 use klog_raft::{
     AppendedBatch, Body, Chunk, Effect, Fetched, Input, LogEnd, Read, Response, Status,

@@ -4,11 +4,11 @@ use super::*;
 use crate::format_with;
 use crate::snapshot::{self, Content, SnapshotId};
 use klog_base::{BrokerId, Millis};
+use klog_image::Image;
+use klog_image::records::cluster::FeatureLevelRecord;
+use klog_image::records::nodes::RegisterBrokerRecord;
+use klog_image::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
 use klog_log::{FileCache, OpenError};
-use klog_meta::Image;
-use klog_meta::records::cluster::FeatureLevelRecord;
-use klog_meta::records::nodes::RegisterBrokerRecord;
-use klog_meta::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
 use klog_record::control::ControlRecord;
 
 fn start(folder: &Path) -> (LogDir, Result<ControllerStore, StartError>) {
@@ -198,8 +198,8 @@ fn version_and_voters_of_the_quorum_outlive_snapshots() {
 #[test]
 fn open_transaction_of_an_earlier_leader_is_aborted() {
     use crate::metadata_log::MetadataLog;
-    use klog_meta::MetadataRecord;
-    use klog_meta::records::topics::TopicRecord;
+    use klog_image::MetadataRecord;
+    use klog_image::records::topics::TopicRecord;
     let folder = tempfile::tempdir().unwrap();
     let os = Os::real();
     let dir = LogDir::open(&os, folder.path(), Arc::new(FileCache::new(os.disk.clone(), 16)));
@@ -308,7 +308,7 @@ fn only_a_kafka_that_can_read_them_gets_changeable_voters() {
 /// As after a takeover from ZooKeeper: a batch has at most 10,000 records.
 #[test]
 fn large_cluster_begins_with_all_its_records() {
-    use klog_meta::records::topics::TopicRecord;
+    use klog_image::records::topics::TopicRecord;
     let home = tempfile::tempdir().unwrap();
     let topic = |number: u32| {
         let mut id = [1; 16];
@@ -321,7 +321,7 @@ fn large_cluster_begins_with_all_its_records() {
         let store = start(home.path()).1.unwrap();
         let image = store.image();
         assert_eq!((image.topics().len(), image.has_transaction()), (25_000, false));
-        assert!(image.features().contains_key(klog_meta::METADATA_VERSION_FEATURE));
+        assert!(image.features().contains_key(klog_image::METADATA_VERSION_FEATURE));
         store.stop();
     }
 }

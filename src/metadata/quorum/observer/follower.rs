@@ -13,7 +13,7 @@ use crate::replay::{apply_batch, summarize};
 use crate::{QuorumSettings, StartError, TWIN, snapshot};
 use klog_base::{ErrorCode, LeaderEpoch, Offset};
 use klog_config::Listener;
-use klog_meta::Image;
+use klog_image::Image;
 use klog_raft::{
     Address, AppendedBatch, Effect, Failure, Input, Raft, Request, RequestId, Response, Stored,
 };

@@ -1,7 +1,7 @@
 use super::*;
 use klog_base::{BrokerId, TopicId};
-use klog_meta::MetadataRecord;
-use klog_meta::records::topics::TopicRecord;
+use klog_image::MetadataRecord;
+use klog_image::records::topics::TopicRecord;
 use klog_raft::{Body, Fetched, LogEnd};
 use klog_record::{BatchBuilder, BatchOptions};
 

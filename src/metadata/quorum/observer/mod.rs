@@ -24,7 +24,7 @@ use super::start_error::end_process;
 use super::{MetadataStore, StartError, Status, Submitted};
 use follower::Follower;
 use klog_base::{BrokerId, TopicId, millis};
-use klog_meta::Command;
+use klog_image::Command;
 use klog_net::ConnectionSettings;
 use klog_os::{Os, steady_ms};
 use klog_raft::QuorumIdentity;

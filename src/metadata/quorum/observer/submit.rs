@@ -7,7 +7,7 @@ use super::controller_link::{ControllerError, ControllerLink};
 use crate::SubmitError;
 use crate::published::Published;
 use klog_base::{ErrorCode, TopicId};
-use klog_meta::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
+use klog_image::{Answer, ClusterAnswer, ClusterCommand, Command, Image, NewTopic, Refused};
 use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
 use klog_wire::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreatableTopicResult,

@@ -11,9 +11,9 @@ use klog_base::{
     LeaderEpoch, PartitionIndex, Protection, TopicId, TopicPartition, in_parallel, with_causes,
 };
 use klog_config::{DEAD_LETTERS_ENABLED, REMOTE_STORAGE_ENABLE, TopicConfig};
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges, UNCLEAN_ELECTIONS};
 use klog_log::{OpenError, RecoveryReport};
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{ConfigResource, Image, ReplicaDir, Topic, TopicChanges, UNCLEAN_ELECTIONS};
 use klog_os::steady_ms;
 use klog_replica::{Assignment, Cause, Fate, Transition};
 

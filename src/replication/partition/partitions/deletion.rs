@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use super::{Partitions, Slot, TopicLogs};
 use crate::local::Partition;
 use klog_base::{PartitionIndex, TopicPartition};
-use klog_meta::Image;
+use klog_image::Image;
 
 impl Partitions {
     /// Deletes the replica of a partition that was moved to other brokers.

@@ -1,4 +1,4 @@
-//! The loads of the log directories, from which `meta` picks one for each new partition.
+//! The loads of the log directories, from which `image` picks one for each new partition.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering;
 use super::Partitions;
 use klog_base::TopicId;
 use klog_config::BrokerConfig;
+use klog_image::{DirLoad, Image};
 use klog_log::LogDir;
-use klog_meta::{DirLoad, Image};
 
 impl Partitions {
     /// The online directories with their loads.

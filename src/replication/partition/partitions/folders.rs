@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::Partitions;
 use klog_base::{TopicId, TopicPartition, with_causes};
-use klog_meta::records::topics::PartitionRecord;
+use klog_image::records::topics::PartitionRecord;
 use klog_quorum::METADATA_TOPIC;
 
 impl Partitions {

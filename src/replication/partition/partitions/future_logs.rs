@@ -9,8 +9,8 @@ use super::{Partitions, Slot};
 use crate::future_log::FutureLog;
 use crate::local::Partition;
 use klog_base::{ErrorCode, TopicId, TopicPartition, with_causes};
+use klog_image::{Image, ReplicaDir};
 use klog_log::{FutureFolder, LogDir, StorageError};
-use klog_meta::{Image, ReplicaDir};
 
 /// The most directories that are remembered for partitions that do not exist.
 const MAX_CHOSEN: usize = 100_000;

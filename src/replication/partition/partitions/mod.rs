@@ -33,8 +33,8 @@ use super::damaged_segment::DamagedSegments;
 use super::local::Partition;
 use klog_base::{TopicId, TopicName, TopicPartition};
 use klog_config::TopicConfig;
+use klog_image::Image;
 use klog_log::{FutureFolder, LogDir, PartitionFolder, StorageError};
-use klog_meta::Image;
 use klog_replica::Unopened;
 
 /// A partition of a topic on this node.

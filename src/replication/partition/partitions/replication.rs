@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use super::Partitions;
 use crate::local::Partition;
 use klog_base::ErrorCode;
-use klog_meta::{Image, ReplicaDir};
+use klog_image::{Image, ReplicaDir};
 use klog_os::steady_ms;
 use klog_replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};
 

@@ -7,8 +7,8 @@ use super::Partitions;
 use super::folders::LOST;
 use crate::local::Partition;
 use klog_base::TopicId;
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{ReplicaDir, Topic};
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{ReplicaDir, Topic};
 use klog_os::steady_ms;
 
 /// If all disks are full, the leadership moves no more often than this.

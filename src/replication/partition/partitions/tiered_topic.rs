@@ -7,7 +7,7 @@
 use super::{Partitions, Slot};
 use klog_base::TopicPartition;
 use klog_config::TopicConfig;
-use klog_meta::{Image, Topic};
+use klog_image::{Image, Topic};
 
 impl Partitions {
     /// Leaves tiered storage on only if it is klog's. Returns why this broker cannot host the topic.

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::Partitions;
 use crate::local::Partition;
 use klog_base::{Millis, PartitionIndex, TopicId, TopicPartition, with_causes};
+use klog_image::{Image, Topic};
 use klog_log::{LogOffsets, TrashFolder};
-use klog_meta::{Image, Topic};
 use klog_replica::Cause;
 
 /// A broker outwaits the controller, whose clock may differ. It cannot wait for the entry's removal,

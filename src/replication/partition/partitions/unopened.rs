@@ -4,8 +4,8 @@
 use super::Partitions;
 use super::folders::{LOST, is_reserved};
 use klog_base::{Protection, TopicPartition, with_causes};
-use klog_meta::records::topics::PartitionRecord;
-use klog_meta::{Image, Topic, allows_unclean};
+use klog_image::records::topics::PartitionRecord;
+use klog_image::{Image, Topic, allows_unclean};
 use klog_replica::{Cause, Fate, Standing, Unopened};
 
 impl Partitions {

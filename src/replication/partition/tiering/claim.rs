@@ -8,7 +8,7 @@ use tokio::time::timeout;
 
 use super::Tiering;
 use klog_base::millis;
-use klog_meta::Image;
+use klog_image::Image;
 use klog_remote::{Claim, RemoteError, bucket_id};
 
 /// So many failed rounds in a row are an outage.

@@ -24,8 +24,8 @@ use super::local::Partition;
 use super::partitions::{Partitions, Slot};
 use klog_base::{Counter, LeaderEpoch, Millis, Offset};
 use klog_config::{BrokerConfig, RemoteConfig, Topology};
+use klog_image::Image;
 use klog_log::{Log, StorageError};
-use klog_meta::Image;
 use klog_os::{Os, Tasks};
 use klog_remote::catalog::{cluster_folder, topic_folder};
 use klog_remote::{

@@ -1,8 +1,8 @@
-//! The active controller: it passes requests to `klog_meta`, as `klog_controller` does. Its
+//! The active controller: it passes requests to `klog_image`, as `klog_controller` does. Its
 //! decisions are committed at once; the quorum has a simulation of its own.
 
-use klog_meta::records::topics::{PartitionChangeRecord, PartitionRecord};
-use klog_meta::{ClusterAnswer, ClusterCommand, Image, Joining, MetadataRecord, Sessions};
+use klog_image::records::topics::{PartitionChangeRecord, PartitionRecord};
+use klog_image::{ClusterAnswer, ClusterCommand, Image, Joining, MetadataRecord, Sessions};
 use klog_replica::{IsrAnswer, IsrChange};
 use klog_wire::alter_partition::{AlterPartitionRequest, request};
 use klog_wire::alter_partition_reassignments::{

@@ -1,10 +1,10 @@
 //! The metadata of the simulated cluster: its first records, and the view that brokers get.
 
 use klog_base::TopicId;
-use klog_meta::records::cluster::{ConfigRecord, FeatureLevelRecord};
-use klog_meta::records::nodes::RegisterBrokerRecord;
-use klog_meta::records::topics::{PartitionRecord, TopicRecord};
-use klog_meta::{BROKER_FEATURES, FEATURES, Image, MetadataRecord};
+use klog_image::records::cluster::{ConfigRecord, FeatureLevelRecord};
+use klog_image::records::nodes::RegisterBrokerRecord;
+use klog_image::records::topics::{PartitionRecord, TopicRecord};
+use klog_image::{BROKER_FEATURES, FEATURES, Image, MetadataRecord};
 use klog_replica::Assignment;
 
 use super::machine::{TOPIC_ID, partition};

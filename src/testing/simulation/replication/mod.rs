@@ -1,5 +1,5 @@
 //! Replicas of a partition in a simulated cluster: brokers with `klog_replica` on simulated disks, a
-//! controller with `klog_meta`, producers and consumers. Messages get lost, processes and machines
+//! controller with `klog_image`, producers and consumers. Messages get lost, processes and machines
 //! die, disks are replaced and restored, and the partition moves. `checker.rs` lists the invariants.
 
 mod checker;

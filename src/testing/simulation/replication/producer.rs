@@ -4,8 +4,8 @@
 use std::collections::VecDeque;
 
 use klog_base::{ErrorCode, Millis};
+use klog_image::records::topics::PartitionRecord;
 use klog_log::EndTxn;
-use klog_meta::records::topics::PartitionRecord;
 use klog_record::{Batch, BatchBuilder, BatchOptions, BatchProducer, Checked};
 
 use super::checker::Invariant;

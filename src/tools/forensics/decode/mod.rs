@@ -15,7 +15,7 @@ use bytes::Bytes;
 pub use control::write_control;
 
 use klog_base::Cursor;
-use klog_meta::MetadataRecord;
+use klog_image::MetadataRecord;
 use klog_wire::{Schema, StoredRecord};
 
 /// A topic whose records can be decoded.
