@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klog_base::millis;
 use klog_dispatch::Node;
-use klog_handlers::handlers::common::{tokens, trash};
+use klog_handlers::apis::common::{tokens, trash};
 use klog_os::steady_ms;
 use klog_partition::upkeep;
 

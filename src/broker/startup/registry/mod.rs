@@ -17,7 +17,7 @@ use super::start_error::StartError;
 use klog_auth::{CLUSTER_NAME, Operation, Principal, ResourceType};
 use klog_config::{BrokerConfig, Topology};
 use klog_dispatch::{Access, Node, Right};
-use klog_handlers::handlers::create_topics::may_create;
+use klog_handlers::apis::create_topics::may_create;
 use klog_http_server::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{ConnectionPermit, bind_host};
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
