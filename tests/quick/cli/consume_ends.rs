@@ -68,6 +68,7 @@ fn time_range_has_late_records_and_a_group_skips_none() {
     let user = User::at(&server.address);
     produce_ages(&user, "", &[50, 45, 5, 40, 90, 30, 2]);
     assert_eq!(words(&user, "consume t -o -60m --until -20m"), "50 45 40 30");
+    user.run("consume t -o -20m --until -60m").has(2, &["is after --until"]);
     assert_eq!(words(&user, "consume t -g g --until -20m"), "50 45");
     assert_eq!(words(&user, "consume t -g g -e"), "5 40 90 30 2");
 }

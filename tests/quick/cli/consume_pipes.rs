@@ -232,6 +232,24 @@ fn member_behind_a_pager_takes_part_in_a_rebalance() {
 }
 
 #[test]
+fn member_behind_a_stuck_reader_leaves_and_rejoins() {
+    let (server, _data) = server();
+    server.produce("t", &numbers(0..100));
+    let user = User::at(&server.address);
+    let limits = "-X max.poll.interval.ms=1000 -X heartbeat.interval.ms=100";
+    let (klog, mut stdout) = Piped::start(&server, &format!("consume t -g g -e {limits}"));
+    line(&mut stdout);
+    until("the member leaves", || {
+        let state = &user.run("groups list --format json").json()[0]["state"];
+        state.as_str().unwrap().eq_ignore_ascii_case("empty").then_some(())
+    });
+    let rest = Vec::from_iter(stdout.lines().map(Result::unwrap));
+    assert!(rest.len() < 110 && rest.ends_with(&["99".to_owned()]), "{rest:?}");
+    assert_eq!(klog.end().0, Some(0));
+    assert_eq!(user.run("consume t -g g -e").ok(), "");
+}
+
+#[test]
 fn parent_may_read_after_a_bounded_run_has_ended() {
     let (server, _data) = server();
     server.produce("t", &numbers(0..10));

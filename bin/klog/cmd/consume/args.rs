@@ -10,7 +10,7 @@ use regex::bytes::Regex;
 use crate::client_args::ClientArgs;
 use crate::exit::{Hint as _, usage};
 use crate::logging::LogArgs;
-use crate::output::RecordFormat;
+use crate::output::{RecordFormat, local_time};
 use crate::schemas::{DecodeArgs, RegistryArgs};
 use crate::values;
 use klog_text::Template;
@@ -83,8 +83,8 @@ pub struct Args {
     /// Where to stop: end, OFFSET, TIME; the record there is not read
     ///
     /// `end` is the end at the start of the command. klog stops in each partition separately. With
-    /// a TIME, klog also prints older records that arrived late; a group stops at the first newer
-    /// one. With a group, klog ends when it has finished all assigned partitions.
+    /// a TIME, klog prints the records whose timestamps are between -o and --until, also late ones.
+    /// A group skips none: it prints all records up to the first newer one in its partitions.
     #[arg(long, value_name = "WHERE", value_parser = values::until, allow_hyphen_values = true)]
     pub until: Option<values::EndPosition>,
 
@@ -253,6 +253,24 @@ impl Args {
     /// A usage error for an invalid one.
     pub fn check_topics(&self) -> anyhow::Result<()> {
         if self.regex { self.patterns().map(drop) } else { self.topic_names().map(drop) }
+    }
+
+    /// Refuses a range of time that ends before it starts.
+    ///
+    /// # Errors
+    /// A usage error.
+    pub fn check_times(&self) -> anyhow::Result<()> {
+        let now = values::now();
+        if let Some(values::StartPosition::Time(from)) = self.from
+            && let Some(values::EndPosition::Time(until)) = self.until
+            && from.at(now) > until.at(now)
+        {
+            let from = local_time(Some(from.at(now).0));
+            let until = local_time(Some(until.at(now).0));
+            return Err(usage(format!("-o {from} is after --until {until}")))
+                .hint("a time of day alone is today's; add a date for another day");
+        }
+        Ok(())
     }
 
     /// Refuses options that need a group, or that contradict one.

@@ -111,6 +111,17 @@ impl Member {
         open: &mut OpenRanges,
         outlet: &Outlet,
     ) -> anyhow::Result<Option<Vec<ConsumedRecord>>> {
+        let polled = self.next_event(wait, open, outlet).await;
+        outlet.hold(false);
+        polled
+    }
+
+    async fn next_event(
+        &mut self,
+        wait: Duration,
+        open: &mut OpenRanges,
+        outlet: &Outlet,
+    ) -> anyhow::Result<Option<Vec<ConsumedRecord>>> {
         self.store_taken(outlet);
         if std::mem::take(&mut self.has_uncommitted) {
             self.commit(false).await?;
@@ -148,13 +159,20 @@ impl Member {
         Ok(None)
     }
 
-    /// Commits and takes part in rebalances, but reads no records. A reader of stdout that takes
-    /// nothing for `max.poll.interval.ms` is stuck, and its partitions are better off elsewhere.
+    /// Whether the reader of stdout has taken nothing for `max.poll.interval.ms`. The member then
+    /// stops polling, so that the group gives its partitions to others.
+    pub fn is_stuck(&self, outlet: &Outlet) -> bool {
+        outlet.stalled_for() >= self.planner.config.group.max_poll_interval
+    }
+
+    /// Commits and takes part in rebalances, but reads no records.
     ///
     /// # Errors
     /// As [`Self::poll`].
     pub async fn stay(&mut self, open: &mut OpenRanges, outlet: &Outlet) -> anyhow::Result<()> {
-        if outlet.stalled_for() >= self.planner.config.group.max_poll_interval {
+        if self.is_stuck(outlet) {
+            // The next poll tells whether the waiting records are still this member's.
+            outlet.hold(true);
             return Ok(());
         }
         let partitions = self.partitions();

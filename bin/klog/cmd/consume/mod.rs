@@ -27,7 +27,7 @@ use klog_registry::client::RegistryClient;
 use crate::connect::{self, Properties};
 use crate::exit::{Ended, usage};
 use crate::logging::{self, LogArgs};
-use crate::output::RecordFormat;
+use crate::output::{RecordFormat, note};
 use crate::schemas::Decoder;
 use crate::signals::Signals;
 use klog_query::Query;
@@ -63,6 +63,7 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
     let (client_config, config, registry) = settings(&mut args)?;
     // Usage errors come before the search for a broker.
     args.check_topics()?;
+    args.check_times()?;
     let starting = async {
         let printer = printer(&args, proof(&args, &config), registry).await?;
         let client = connect::connect(client_config).await?;
@@ -85,6 +86,10 @@ async fn consume(mut args: Args, shown: bool) -> anyhow::Result<()> {
         AnyReader::Log(reader) => reader.run(&mut printer, &mut signals).await,
         AnyReader::Queue(reader) => reader.run(&mut printer, &signals).await,
     };
+    let has_failed = ended.as_ref().is_err_and(|error| !error.is::<Ended>());
+    if shown && !has_failed && args.exec.is_none() && signals.received().is_none() {
+        printer.summary().inspect(|summary| note(summary));
+    }
     printer.report_omissions();
     // Ctrl-C also ends the reader of a pipe.
     reader::first_failure(ended, signals.check().map_err(Into::into))

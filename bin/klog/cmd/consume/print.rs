@@ -61,6 +61,9 @@ pub struct Printer {
     capacity: usize,
     failed_queries: u64,
     left: u64,
+    printed: u64,
+    /// The headings of a table that have gone to the outlet like records.
+    headings: u64,
 }
 
 impl Printer {
@@ -86,6 +89,8 @@ impl Printer {
             rows: Vec::new(),
             capacity: 0,
             failed_queries: 0,
+            printed: 0,
+            headings: 0,
             left: choice.max_records.unwrap_or(u64::MAX),
         })
     }
@@ -188,6 +193,7 @@ impl Printer {
             _ => {}
         }
         self.left -= 1;
+        self.printed += 1;
         Ok(())
     }
 
@@ -202,6 +208,7 @@ impl Printer {
                 // Alone, so that a reader of the heading takes no record with it.
                 Some(bytes) if text.bytes.is_empty() => {
                     self.outlet.send_all(&Arc::new(Text { ends: vec![bytes.len()], bytes }));
+                    self.headings += 1;
                 }
                 heading => text.bytes.extend(heading.unwrap_or_default()),
             }
@@ -233,6 +240,21 @@ impl Printer {
         match self.decoder {
             Some(_) => "(EXPR)? skips such records silently",
             None => "records with a schema need --decode; (EXPR)? skips records silently",
+        }
+    }
+
+    /// The last words for a person, if the output alone would mislead. A reader may take more from
+    /// its pipe than it shows.
+    pub fn summary(&self) -> Option<String> {
+        let taken = self.outlet.taken().saturating_sub(self.headings);
+        if self.outlet.check().is_ok() {
+            let hint = "`klog topics describe` shows the offsets of topics and of their groups";
+            (self.printed == 0).then(|| format!("no record to print; {hint}"))
+        } else if self.is_consuming && taken > 0 {
+            let records = count(taken, "record");
+            Some(format!("the reader has left; the group has consumed the {records} that it took"))
+        } else {
+            None
         }
     }
 

@@ -151,7 +151,9 @@ impl Reader {
                 continue;
             }
             printer.outlet.check()?;
-            let may_read = if commits_each { Outlet::is_empty } else { Outlet::has_room };
+            let is_stuck = self.source.member().is_some_and(|it| it.is_stuck(&printer.outlet));
+            let may_read =
+                if commits_each || is_stuck { Outlet::is_empty } else { Outlet::has_room };
             if may_read(&printer.outlet) {
                 self.read_batch(printer).await?;
             } else {

@@ -74,6 +74,8 @@ struct State {
     taken: u64,
     /// When the reader last took a record, or got one after a time without any.
     moved_at: Instant,
+    /// Whether the thread must not begin another piece.
+    is_held: bool,
     /// Whether the thread is in a system call that may block.
     is_writing: bool,
     closed_at: Option<Instant>,
@@ -103,6 +105,7 @@ impl Outlet {
             waiting_bytes: 0,
             taken: 0,
             moved_at: Instant::now(),
+            is_held: false,
             is_writing: false,
             closed_at: None,
             end: None,
@@ -142,6 +145,13 @@ impl Outlet {
         let parts = &mut self.shared.state.lock().parts;
         if let Ok(at) = parts.binary_search_by_key(&end, |part| part.end) {
             parts[at].is_withdrawn = true;
+        }
+    }
+
+    /// Stops or continues the writing, after the piece in progress.
+    pub fn hold(&self, is_held: bool) {
+        if std::mem::replace(&mut self.shared.state.lock().is_held, is_held) {
+            self.shared.work.notify_one();
         }
     }
 

@@ -91,7 +91,7 @@ impl Writer {
             if state.closed_at.is_some() {
                 return Err(End::Closed);
             }
-            if let Some(part) = state.parts.front() {
+            if let Some(part) = state.parts.front().filter(|_| !state.is_held) {
                 return Ok(part.clone());
             }
             if self.shared.work.wait_for(&mut state, TICK).timed_out() && stdio::is_stdout_closed()
