@@ -16,7 +16,7 @@ use crate::{cluster, omissions, values};
 pub async fn omit_topics(admin: &Admin, verb: &str) -> anyhow::Result<()> {
     if !admin.sees_all_topics().await.map_err(explain)? {
         let error = anyhow!("cannot {verb} topics that this user may not describe");
-        let hint = "`klog acls create --allow User:NAME --do describe --on 'topic:*'` shows a user all topics";
+        let hint = crate::connect::Login::current().grant("describe", "topic:*");
         omissions::add(advise(error, hint));
     }
     Ok(())

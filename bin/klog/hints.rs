@@ -46,10 +46,7 @@ impl ClusterOptions {
             Some(file) => option("--command-config", Some(file)),
             None => option("--profile", value("profile").or_else(default)),
         };
-        for name in ROUTES {
-            let value = invocation.property(&[name]).map(|value| without_login(name, value));
-            properties += &option("-X", value.map(|value| format!("{name}={value}")));
-        }
+        properties += &routes(invocation);
         let registry = value("registry").map(|url| without_login("registry", &url).to_owned());
         ClusterOptions {
             servers: option("-b", invocation.typed_servers().filter(|it| !it.contains('@'))),
@@ -112,6 +109,19 @@ impl ClusterOptions {
 /// Adds the options of the running command to the commands in a text.
 pub fn name_cluster(text: &str) -> Cow<'_, str> {
     if text.contains("klog ") { ClusterOptions::current().add_to(text) } else { text.into() }
+}
+
+/// The options that reach these servers, for a command that another user runs.
+pub fn without_profile(servers: String) -> String {
+    option("-b", Some(servers)) + &routes(invocation::current())
+}
+
+fn routes(invocation: &Invocation) -> String {
+    let route = |name: &str| {
+        let value = invocation.property(&[name]).map(|value| without_login(name, value));
+        option("-X", value.map(|value| format!("{name}={value}")))
+    };
+    ROUTES.map(route).concat()
 }
 
 fn option(name: &str, value: Option<String>) -> String {

@@ -145,7 +145,7 @@ impl Mirror<'_> {
             for topic in &topics {
                 if !self.checked.contains(&topic.name) {
                     preflight::check_retention(&mut source, &target, topic, &positions).await?;
-                    if schemas.imports() {
+                    if !schemas.is_settled() {
                         preflight::check_schemas(&mut source, &mut schemas, topic, &positions)
                             .await?;
                     }

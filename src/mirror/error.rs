@@ -93,6 +93,8 @@ pub enum MirrorError {
     ForeignRecords { partition: Partition },
     #[error("topic {topic} on the target began as a copy; appending would repeat its records")]
     AlreadyCopied { topic: TopicName },
+    #[error("the target has no topic {topic} to append to")]
+    NothingToAppendTo { topic: TopicName },
     #[error("cannot append to topic {topic}")]
     AppendRefused { topic: TopicName, source: Box<ProduceError> },
     #[error("topic {topic} on the target would replace the timestamps")]
@@ -145,6 +147,7 @@ impl MirrorError {
             | E::SourceRecreated { topic }
             | E::TargetDeleted { topic }
             | E::AlreadyCopied { topic }
+            | E::NothingToAppendTo { topic }
             | E::AppendRefused { topic, .. }
             | E::LogAppendTime { topic }
             | E::CreationDenied { topic, .. }

@@ -153,6 +153,8 @@ pub enum MirrorNote {
     HiddenGroups,
     #[error("skipped dead letters for topic {topic} that have neither a key nor a value")]
     EmptyDeadLetters { topic: TopicName },
+    #[error("skipped the dead letters in topic {letters} that belong to topic {queue}")]
+    OtherQueue { letters: TopicName, queue: TopicName },
     #[error("the source may have further topics, which this user may not describe")]
     HiddenTopics,
     #[error(
@@ -225,6 +227,7 @@ impl MirrorNote {
             | N::HiddenTopics
             | N::HiddenGroups
             | N::ShareConfigsDenied { .. }
+            | N::OtherQueue { .. }
             | N::EmptyDeadLetters { .. } => true,
             N::SchemasLeftOut { is_framed, .. } | N::SchemasUnknown { is_framed, .. } => *is_framed,
             N::NoMatchYet { .. }

@@ -27,7 +27,7 @@ pub use batches::BatchFault;
 pub use cluster::{GroupRefusal, RefusedGroups, StateFault, state_topic};
 pub use copy::{CopyObserver, PieceCount, copy};
 pub use error::{Loss, MirrorError, Step, Transient};
-pub use folder::{FolderError, ManifestFault, SegmentFault};
+pub use folder::{FolderError, ManifestFault, SegmentFault, incomplete_partitions};
 pub use job::{MirrorJob, MirrorNote, OnNote, Place, Side, TopicPattern};
 pub use plan::{PlannedChange, PlannedTopic, plan};
 pub use schemas::{Registries, SchemaFault};

@@ -24,13 +24,13 @@ pub fn check_positions(
     let mut skipped = Vec::new();
     for (partition, extent) in topics.iter().flat_map(Topic::extents) {
         let Some(position) = positions.get_mut(&partition) else { continue };
+        let original = (job.source_name(&partition.0).clone(), partition.1);
         if *position > extent.high_watermark {
             let (end, position) = (extent.high_watermark, *position);
-            return Err(MirrorError::SourceTruncated { partition, end, position });
+            return Err(MirrorError::SourceTruncated { partition: original, end, position });
         }
         if *position < extent.start {
-            let loss =
-                Loss { partition: partition.clone(), first: *position, last: extent.start - 1 };
+            let loss = Loss { partition: original, first: *position, last: extent.start - 1 };
             if !job.accept_loss {
                 return Err(MirrorError::Loss(loss));
             }
@@ -99,7 +99,8 @@ pub async fn check_schemas(
     let is_copied = positions.get(&partition).is_some_and(|at| *at > extent.from);
     let examined = match next_piece(source, &partition, extent.from..extent.end, SAMPLE_BYTES).await
     {
-        Ok(piece) => schemas.carry(piece.as_slice()).await,
+        Ok(Some(piece)) => schemas.sample(piece).await,
+        Ok(None) => Ok(()),
         Err(error) => Err(error),
     };
     match examined {

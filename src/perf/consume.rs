@@ -16,7 +16,7 @@ use super::schedule::RunLength;
 use klog_base::TopicName;
 use klog_client::{
     Acknowledgement, Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, GroupConsumer,
-    GroupEvent, OffsetSpec, ShareConfig, ShareConsumer, StartAt, Subscription,
+    GroupEvent, Isolation, OffsetSpec, ShareConfig, ShareConsumer, StartAt, Subscription,
 };
 
 /// How long a poll waits for records. Each consumer checks after a poll whether it is done.
@@ -25,6 +25,8 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 const JOIN_CHECK: Duration = Duration::from_millis(1);
 /// How long a member of a failed test tries to leave its group.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the leaders may take to answer after the duration.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A load of consumers.
 #[derive(Clone, Debug)]
@@ -54,6 +56,7 @@ pub async fn consume(clients: &[Client], load: &ConsumeLoad) -> Result<Run, Fail
 pub struct Consumers {
     /// Each with the records that it has received while it joined its group.
     readers: Vec<(Reader, Vec<ConsumedRecord>)>,
+    client: Client,
     load: ConsumeLoad,
     condition: StopCondition,
     /// The longest wait for an assignment, and for a record in a run without a duration.
@@ -106,6 +109,7 @@ impl Consumers {
     ) -> Consumers {
         Consumers {
             readers: readers.into_iter().map(|reader| (reader, Vec::new())).collect(),
+            client: client.clone(),
             load: load.clone(),
             condition,
             timeout: client.config().api_timeout,
@@ -154,6 +158,8 @@ impl Consumers {
         for (reader, received) in self.readers {
             let worker = Worker {
                 reader,
+                client: self.client.clone(),
+                partitions: self.load.partitions,
                 topic: self.load.topic.clone(),
                 condition: condition.clone(),
                 last_record: last_record.clone(),
@@ -295,6 +301,8 @@ impl Reader {
 /// One consumer of the load.
 struct Worker {
     reader: Reader,
+    client: Client,
+    partitions: i32,
     topic: TopicName,
     condition: Arc<StopCondition>,
     /// When any consumer of the load has last received a record.
@@ -321,7 +329,28 @@ impl Worker {
             // A poll with prefetched records never yields the thread.
             tokio::task::yield_now().await;
         }
+        let is_idle = self.last_record.lock().elapsed() >= POLL_TIMEOUT;
+        if is_idle
+            && until.is_some_and(|until| Instant::now() >= until)
+            && let Err(failure) = self.check_leaders().await
+        {
+            self.reader.leave().await;
+            return Err(failure);
+        }
         self.reader.close().await
+    }
+
+    /// A poll returns nothing at the end of a topic, and also while its leaders are down.
+    async fn check_leaders(&self) -> Result<(), Failure> {
+        let latest = |partition| (self.topic.clone(), partition, OffsetSpec::Latest);
+        let wanted = Vec::from_iter((0..self.partitions).map(latest));
+        let admin = Admin::new(&self.client);
+        let ends = admin.list_offsets(&wanted, Isolation::ReadUncommitted);
+        let ends = tokio::time::timeout(LEADER_TIMEOUT, ends).await;
+        for (_, end) in ends.map_err(|_| Failure::LeaderSilent)?? {
+            end?;
+        }
+        Ok(())
     }
 
     /// Only the brokers know the position of a share group, so an idle member asks them.

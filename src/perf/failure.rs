@@ -41,6 +41,9 @@ pub enum Failure {
     /// The consumers have waited for the timeout of their client.
     #[error("no record has arrived for {0:?}")]
     NotReceived(Duration),
+    /// A run with a duration has ended without records, and without an answer of a leader.
+    #[error("a leader of the topic has stopped answering")]
+    LeaderSilent,
     /// The members of a group have waited for the timeout of their client.
     #[error("the group has assigned no partition within {0:?}")]
     NotAssigned(Duration),

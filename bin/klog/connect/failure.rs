@@ -9,6 +9,7 @@ use klog_client::{
     TransactionError, Withheld,
 };
 
+use super::Login;
 use super::{connected_servers, permissions};
 use crate::exit::advise;
 use crate::hints::ClusterOptions;
@@ -19,7 +20,7 @@ use crate::{invocation, profile};
 /// Adds a hint to an error of the client library.
 pub fn explain(error: impl Into<Failure>) -> anyhow::Error {
     let failure: Failure = error.into();
-    match failure.hint(None) {
+    match failure.hint(&Login::current(), None) {
         Some(hint) => advise(failure.into_error(), hint),
         None => failure.into_error(),
     }
@@ -27,8 +28,13 @@ pub fn explain(error: impl Into<Failure>) -> anyhow::Error {
 
 /// [`explain`] in a command with two clusters. `cluster` has the options for the one that failed,
 /// and the request needs the permission for `operations`.
-pub fn explain_at(error: Failure, cluster: &ClusterOptions, operations: &str) -> anyhow::Error {
-    match error.hint(Some(operations)) {
+pub fn explain_at(
+    error: Failure,
+    cluster: &ClusterOptions,
+    login: &Login,
+    operations: &str,
+) -> anyhow::Error {
+    match error.hint(login, Some(operations)) {
         Some(hint) => advise(error.into_error(), cluster.add_to(&hint)),
         None => error.into_error(),
     }
@@ -123,7 +129,7 @@ impl Failure {
     }
 
     /// `operations` are those that the request needs the permission for, if the caller knows them.
-    pub(super) fn hint(&self, operations: Option<&str>) -> Option<String> {
+    pub(super) fn hint(&self, login: &Login, operations: Option<&str>) -> Option<String> {
         let error: &(dyn Error + 'static) = match self {
             Failure::Client(error) => error,
             Failure::Produce(error) => error,
@@ -148,6 +154,11 @@ impl Failure {
                     return Some(format!(
                         "`klog topics list` shows all topics; `klog topics create {topic}` creates this one"
                     ));
+                }
+                ClientError::UnknownPartition { topic, .. }
+                    if invocation::current().command != "produce" =>
+                {
+                    return Some(format!("`klog topics describe {topic}` shows the partitions"));
                 }
                 ClientError::UnknownPartition { topic, .. } => {
                     return Some(format!(
@@ -178,7 +189,7 @@ impl Failure {
             Failure::Transaction(error) => error.code(),
         };
         let code = code?;
-        let denied = permissions::hint(code, &self.subject(), operations);
+        let denied = permissions::hint(code, &self.subject(), login, operations);
         denied.or_else(|| hint_for(code).map(str::to_owned))
     }
 }

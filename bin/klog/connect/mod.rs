@@ -12,6 +12,7 @@ use klog_client::{Client, ClientConfig, ClientError, ConnectionError};
 use tokio::time::Instant;
 
 pub use self::failure::{Failure, explain, explain_at};
+pub use self::permissions::Login;
 pub use self::properties::Properties;
 use crate::client_args;
 use crate::output::note;
@@ -47,7 +48,7 @@ pub async fn connect(config: ClientConfig) -> anyhow::Result<Client> {
                     addresses: config.bootstrap.join(", "),
                     cause: Some(cause),
                 };
-                if let Some(hint) = Failure::from(refused.clone()).hint(None) {
+                if let Some(hint) = Failure::from(refused.clone()).hint(&Login::current(), None) {
                     note(format!("hint: {hint}"));
                 }
                 let left = within.saturating_sub(started.elapsed());
@@ -61,7 +62,7 @@ pub async fn connect(config: ClientConfig) -> anyhow::Result<Client> {
     };
     let client = connected.map_err(explain)?;
     BOOTSTRAP.get_or_init(|| config.bootstrap.clone());
-    permissions::add_login(&config.security);
+    permissions::add_login(&config);
     Ok(client)
 }
 

@@ -6,14 +6,15 @@ use std::collections::BTreeSet;
 
 use klog_auth::ResourceType::{self, Cluster, Group, Topic, TransactionalId};
 use klog_base::{ErrorCode, TopicName, quoted};
-use klog_client::{SaslMechanism, Security};
+use klog_client::{ClientConfig, SaslMechanism};
 use parking_lot::Mutex;
 
 use self::When::{Always, Named, With};
+use crate::hints;
 use crate::invocation::{self, Invocation};
 
-/// The users of the command's connections; `None` for a login that does not show its user.
-static USERS: Mutex<BTreeSet<Option<String>>> = Mutex::new(BTreeSet::new());
+/// The logins of the command's connections.
+static LOGINS: Mutex<BTreeSet<Login>> = Mutex::new(BTreeSet::new());
 
 /// The command lines that a row of [`NEEDS`] applies to.
 enum When {
@@ -72,8 +73,6 @@ const NEEDS: &[(&str, When, ResourceType, &str)] = &[
     ("transactions abort", Always, Cluster, "alter"),
     ("transactions abort", Always, Topic, "read"),
     ("transactions hanging", Always, Topic, "read"),
-    ("acls create", Always, Cluster, "alter"),
-    ("acls delete", Always, Cluster, "alter"),
     ("users create", Always, Cluster, "alter"),
     ("users delete", Always, Cluster, "alter"),
     ("quotas list", Always, Cluster, "describe-configs"),
@@ -97,22 +96,60 @@ const NEEDS: &[(&str, When, ResourceType, &str)] = &[
     ("cluster", Always, Topic, "describe"),
 ];
 
-/// Remembers the user of a connection.
-pub fn add_login(security: &Security) {
-    let user = match (&security.sasl, security.mechanism()) {
-        (Some(login), _) if login.is_token || login.mechanism == SaslMechanism::OAuthBearer => None,
-        (Some(login), _) => Some(login.username.clone()),
-        (None, None) if security.tls.is_none() => Some("ANONYMOUS".to_owned()),
-        (None, _) => None,
-    };
-    USERS.lock().insert(user);
+/// A user of a cluster, as far as klog knows both.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Login {
+    servers: Option<String>,
+    user: Option<String>,
+}
+
+impl Login {
+    pub fn of(config: &ClientConfig) -> Login {
+        let security = &config.security;
+        let user = match (&security.sasl, security.mechanism()) {
+            (Some(login), _) if login.is_token || login.mechanism == SaslMechanism::OAuthBearer => {
+                None
+            }
+            (Some(login), _) => Some(login.username.clone()),
+            (None, None) if security.tls.is_none() => Some("ANONYMOUS".to_owned()),
+            (None, _) => None,
+        };
+        Login { servers: Some(config.bootstrap.join(",")), user: user.filter(|user| user != "*") }
+    }
+
+    /// The login of the running command, if all its connections have the same one.
+    pub fn current() -> Login {
+        let logins = LOGINS.lock();
+        logins.first().filter(|_| logins.len() == 1).cloned().unwrap_or_default()
+    }
+
+    /// The hint that gives this user a permission. It names the cluster by its servers, because the
+    /// user's profile has a login that cannot create ACLs.
+    pub fn grant(&self, operations: &str, resource: &str) -> String {
+        let user = quoted(format!("User:{}", self.user.as_deref().unwrap_or("NAME")));
+        let resource = quoted(resource);
+        let cluster = self.servers.clone().map(hints::without_profile).unwrap_or_default();
+        format!(
+            "an administrator allows this with `klog acls create --allow {user} --do {operations} --on {resource}{cluster}`"
+        )
+    }
+}
+
+/// Remembers the login of a connection.
+pub fn add_login(config: &ClientConfig) {
+    LOGINS.lock().insert(Login::of(config));
 }
 
 /// The hint for an error code that refuses a permission; `None` for other codes.
 ///
 /// `subject` is the text before the code in the client's error, such as `topic orders`.
 /// `operations` overrides the table.
-pub fn hint(code: ErrorCode, subject: &str, operations: Option<&str>) -> Option<String> {
+pub fn hint(
+    code: ErrorCode,
+    subject: &str,
+    login: &Login,
+    operations: Option<&str>,
+) -> Option<String> {
     let invocation = invocation::current();
     let resource = match code {
         ErrorCode::TopicAuthorizationFailed => Topic,
@@ -123,6 +160,12 @@ pub fn hint(code: ErrorCode, subject: &str, operations: Option<&str>) -> Option<
         ErrorCode::ClusterAuthorizationFailed => Cluster,
         _ => return None,
     };
+    // The permission to change ACLs includes all others.
+    if ["acls create", "acls delete"].contains(&invocation.command.as_str()) {
+        let hint =
+            "an administrator must run this command; --profile or --command-config gives the login";
+        return Some(hint.to_owned());
+    }
     let name = name_of(resource, subject, invocation);
     let operations = operations.map(str::to_owned).or_else(|| needs(invocation, resource, name));
     let Some(mut operations) = operations else {
@@ -139,20 +182,10 @@ pub fn hint(code: ErrorCode, subject: &str, operations: Option<&str>) -> Option<
         Group => format!("{resource}:{}", name.unwrap_or("GROUP")),
         _ => format!("{resource}:{}", name.unwrap_or("ID")),
     };
-    let user = quoted(format!("User:{}", user().as_deref().unwrap_or("NAME")));
-    let target = quoted(target);
     // Brokers give this answer for a hidden topic, and for one that the producer may not create.
     let may_be_missing = invocation.command == "produce" && is_metadata;
     let more = if may_be_missing { "; a new topic also needs create" } else { "" };
-    Some(format!(
-        "an administrator allows this with `klog acls create --allow {user} --do {operations} --on {target}`{more}"
-    ))
-}
-
-/// The user, if all connections have the same one.
-fn user() -> Option<String> {
-    let users = USERS.lock();
-    users.first().filter(|_| users.len() == 1)?.clone().filter(|user| user != "*")
+    Some(login.grant(&operations, &target) + more)
 }
 
 fn needs(invocation: &Invocation, resource: ResourceType, name: Option<&str>) -> Option<String> {

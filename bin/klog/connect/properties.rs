@@ -1,5 +1,6 @@
 //! Gathers client properties from the options, a file or a profile.
 
+use std::io::IsTerminal as _;
 use std::sync::Once;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use klog_registry::client::{Settings, is_property, is_supported, tls_property};
 use crate::client_args::ClientArgs;
 use crate::exit::{Hint as _, usage};
 use crate::invocation::{self, SERVERS};
+use crate::output::note;
 use crate::{other_tools, profile, tunnel};
 
 /// Client properties: those of the file first, then -X, then the other options.
@@ -70,6 +72,7 @@ impl Properties {
         };
         if let Some(name) = &default {
             check_variable(name, &entries, &args.bootstrap_server)?;
+            announce(name);
             // The login for the profile's registry must not go to another one.
             if invocation.names_registry() {
                 registry.clear();
@@ -205,6 +208,16 @@ impl Properties {
             config.connect_timeout = timeout.min(config.connect_timeout);
         }
         Ok((config, special))
+    }
+}
+
+/// Names the default profile to a person whose command can change the cluster.
+fn announce(profile: &str) {
+    static NOTE: Once = Once::new();
+    let invocation = invocation::current();
+    let writes = ["produce", "perf-test"].iter().any(|it| invocation.command.starts_with(it));
+    if (writes || invocation.takes("dry-run")) && std::io::stderr().is_terminal() {
+        NOTE.call_once(|| note(format!("using the default profile {profile}")));
     }
 }
 

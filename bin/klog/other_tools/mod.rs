@@ -92,7 +92,8 @@ impl<'a> TypedLine<'a> {
             }
             // `describe topic` is two words.
             let length = if foreign.contains(' ') && joined.is_none() { 2 } else { 1 };
-            let hint = fill(form, value, |field| self.field(field, &self.words[at..at + length]));
+            let hint =
+                fill(form, value, |field| self.field(field, form, &self.words[at..at + length]));
             if found.iter().all(|known| known.hint != hint) {
                 found.push(Translation { word: name.to_owned(), hint });
             }
@@ -127,12 +128,13 @@ impl<'a> TypedLine<'a> {
     }
 
     /// The text of a field in small letters. `foreign` are the words that the row translates.
-    fn field(&self, field: &str, foreign: &[String]) -> Option<String> {
+    fn field(&self, field: &str, form: &str, foreign: &[String]) -> Option<String> {
         Some(match field {
             "command" => self.path.join(" "),
             "topic" => quoted(self.value_of(&TOPIC).unwrap_or("TOPIC")),
             "group" => quoted(self.value_of(&GROUP).unwrap_or("GROUP")),
             "separator" => separator(self.value_of(&["key.separator", "--separator"])),
+            "options" => self.options(form),
             "rest" => self.rest(foreign),
             _ => return None,
         })
@@ -140,19 +142,43 @@ impl<'a> TypedLine<'a> {
 
     /// The words beside `foreign`, each after a space. klog needs no option for a name.
     fn rest(&self, foreign: &[String]) -> String {
-        let mut rest = String::new();
-        let mut follows_secret_option = false;
-        for word in self.own_words() {
-            let (name, joined) = split(word);
-            let kept = if name == "--topic" || name == "--group" { joined } else { Some(word) };
-            if let Some(kept) = kept.filter(|kept| !foreign.iter().any(|it| it == kept)) {
-                let text = shown(kept).filter(|_| !follows_secret_option);
-                rest += &format!(" {}", text.as_deref().unwrap_or("SECRET"));
-            }
-            follows_secret_option = is_option(word) && joined.is_none() && is_secret(word, "");
-        }
-        rest
+        let kept = self.own_words().into_iter().filter_map(|word| match split(word) {
+            ("--topic" | "--group", joined) => joined,
+            _ => Some(word),
+        });
+        pasteable(kept.filter(|kept| !foreign.iter().any(|it| it == kept)))
     }
+
+    /// The words that `form` lacks, each after a space.
+    fn options(&self, form: &str) -> String {
+        let is_in_form = |name: &str| {
+            form.contains("{topic}") && TOPIC.contains(&name)
+                || form.contains("{group}") && GROUP.contains(&name)
+        };
+        let mut kept = Vec::new();
+        let mut words = self.own_words().into_iter().peekable();
+        while let Some(word) = words.next() {
+            let (name, joined) = split(word);
+            if is_in_form(name) {
+                words.next_if(|value| joined.is_none() && !is_option(value));
+            } else if !["-C", "-P"].contains(&word) {
+                kept.push(word);
+            }
+        }
+        pasteable(kept.into_iter())
+    }
+}
+
+/// Typed words without secrets, each after a space.
+fn pasteable<'a>(words: impl Iterator<Item = &'a str>) -> String {
+    let mut line = String::new();
+    let mut follows_secret_option = false;
+    for word in words {
+        let text = shown(word).filter(|_| !follows_secret_option);
+        line += &format!(" {}", text.as_deref().unwrap_or("SECRET"));
+        follows_secret_option = is_option(word) && !word.contains('=') && is_secret(word, "");
+    }
+    line
 }
 
 /// The command line with klog's names for the options that select a cluster.
@@ -177,6 +203,10 @@ pub fn refuse_properties(properties: &[(String, String)]) -> anyhow::Result<()> 
     let mut names = Vec::new();
     let mut hints = Vec::new();
     for (name, value) in properties {
+        if name == "brokers" {
+            let hint = fill("-b {HOST:PORT} names the brokers", Some(value), |_| None);
+            return Err(usage("only rpk has the property brokers")).hint(hint);
+        }
         let is_foreign = |foreign: &str| foreign.contains('.') && foreign == name;
         if let Some((_, form)) = find(path, is_foreign) {
             names.push(name.as_str());

@@ -11,6 +11,7 @@
 //! | `{separator}` | the value of `key.separator`, or else a tab |
 //! | `{command}` | klog's command, such as `topics describe` |
 //! | `{rest}` | the other words of the line |
+//! | `{options}` | the same without the topic or group that the form has, and without kcat's mode |
 
 /// Foreign words, and klog's form of them.
 type Row = (&'static str, &'static str);
@@ -77,9 +78,9 @@ const COMMANDS: &[Row] = &[
     ("config get-contexts|config current-context|contexts", "`klog profiles list`"),
     ("configs|config", "`klog topics configs TOPIC`, `klog groups configs GROUP` or `klog cluster configs`"),
     ("registry", "`klog schemas list`"),
-    ("-G", "`klog consume {topic} -g {GROUP}`"),
-    ("-C", "`klog consume {topic}`"),
-    ("-P", "`klog produce {topic}`"),
+    ("-G", "`klog consume{options} -g {group}`"),
+    ("-C", "`klog consume {topic}{options}`"),
+    ("-P", "`klog produce {topic}{options}`"),
     ("-L", "`klog topics describe` shows the topics, and `klog cluster` the brokers"),
     ("-Q", "`klog topics offsets TOPIC --at TIME`"),
 ];
@@ -98,7 +99,7 @@ const SERVE: &[Row] = &[
 
 #[rustfmt::skip]
 const PRODUCE: &[Row] = &[
-    ("-t|--topic", "give the topic without an option: `klog produce {topic}`"),
+    ("-t|--topic", "give the topic without an option: `klog produce {topic}{options}`"),
     ("-P", "leave out -P: this command needs no mode"),
     ("parse.key|key.separator|--separator", "-K {separator} splits each line into key and value"),
     ("parse.headers|headers.delimiter|headers.separator|headers.key.separator", "-H NAME=VALUE adds a header to all records; --input json gives each its own"),
@@ -118,7 +119,7 @@ const PRODUCE: &[Row] = &[
 
 #[rustfmt::skip]
 const CONSUME: &[Row] = &[
-    ("-t|--topic", "give the topic without an option: `klog consume {topic}`"),
+    ("-t|--topic", "give the topic without an option: `klog consume {topic}{options}`"),
     ("-C", "leave out -C: this command needs no mode"),
     ("--include|--whitelist", "-r reads all topics that match: `klog consume -r {PATTERN}`"),
     ("--from-beginning", "-o earliest starts at the first record; without -g, that is the default"),
@@ -174,7 +175,7 @@ const TOPIC_CHANGES: &[Row] = &[
 
 #[rustfmt::skip]
 const TOPIC_OPTIONS: &[Row] = &[
-    ("-t|--topic", "give the topic without an option: `klog {command} {topic}`"),
+    ("-t|--topic", "give the topic without an option: `klog {command} {topic}{options}`"),
     ("--under-replicated-partitions|--unavailable-partitions|--under-min-isr-partitions", "`klog cluster` shows the partitions that lack a leader or a replica"),
     ("--exclude-internal", "klog shows internal topics only on request"),
     ("--time", "`klog topics offsets TOPIC --at TIME`"),
@@ -196,6 +197,7 @@ const RESET: &[Row] = &[
     ("--execute", "leave out --execute: klog commits at once, unless --dry-run is given"),
     ("--to-earliest|--oldest", "--to earliest; klog commits at once, unless --dry-run is given"),
     ("--to-latest|--newest", "--to latest; klog commits at once, unless --dry-run is given"),
+    ("--to-offset -*|--offset -*", "--to earliest or --to latest, since a negative number moves the committed offset back; klog commits at once, unless --dry-run is given"),
     ("--to-offset|--offset", "--to {OFFSET}; klog commits at once, unless --dry-run is given"),
     ("--to-datetime", "--to {TIME}, in local time unless it has a zone; klog commits at once, unless --dry-run is given"),
     ("--shift-by -*", "--to {-N}; klog commits at once, unless --dry-run is given"),
@@ -210,7 +212,7 @@ const RESET: &[Row] = &[
 
 #[rustfmt::skip]
 const GROUP_OPTIONS: &[Row] = &[
-    ("-g|--group", "give the group without an option: `klog {command} {group}`"),
+    ("-g|--group", "give the group without an option: `klog {command} {group}{options}`"),
     ("--all-groups", "`klog groups list --lag` shows all groups"),
     ("--offsets", "`klog groups describe GROUP` shows the offsets"),
 ];

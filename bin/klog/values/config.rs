@@ -44,10 +44,13 @@ fn units_of_retention(key: &str, number: u64) -> Option<(&'static str, &'static 
     let is_days_in_seconds = number.is_multiple_of(DAY_SECONDS)
         && number <= 3650 * DAY_SECONDS
         && !number.is_multiple_of(60_000);
+    // Half hours, and no whole number of seconds in milliseconds.
+    let is_hours_in_seconds =
+        number.is_multiple_of(1800) && number < 7 * DAY_SECONDS && !number.is_multiple_of(1000);
     match key.strip_prefix("log.").unwrap_or(key) {
         "retention.ms" if USUAL_DAYS.contains(&number) => Some(("d", "ms")),
         "retention.ms" if USUAL_HOURS.contains(&number) => Some(("h", "ms")),
-        "retention.ms" if is_days_in_seconds => Some(("s", "ms")),
+        "retention.ms" if is_days_in_seconds || is_hours_in_seconds => Some(("s", "ms")),
         // Hardly more than one record. 0 and 1 are the customary ways to empty a topic.
         "retention.bytes" if (2..=100).contains(&number) => Some(("GB", "B")),
         _ => None,
@@ -64,6 +67,8 @@ mod tests {
             ("retention.ms=7", "7d", "7ms"),
             ("log.retention.ms=168", "168h", "168ms"),
             ("retention.ms=604800", "604800s", "604800ms"),
+            ("retention.ms=1800", "1800s", "1800ms"),
+            ("retention.ms=43200", "43200s", "43200ms"),
             ("retention.bytes=10", "10GB", "10B"),
         ] {
             let error = config(text).unwrap_err();
@@ -71,7 +76,7 @@ mod tests {
             let (key, number) = text.split_once('=').expect("a pair");
             assert_eq!(config_value(key, literal).as_deref(), Ok(number));
         }
-        for number in ["-1", "0", "1", "100", "1000", "60000", "86400000", "604800000"] {
+        for number in ["-1", "0", "1", "100", "1000", "90000", "60000", "86400000", "604800000"] {
             assert_eq!(config_value("retention.ms", number).as_deref(), Ok(number));
         }
         assert_eq!(config_value("flush.ms", "7").as_deref(), Ok("7"));

@@ -1,6 +1,6 @@
 //! Positions in a partition: where to start, where to stop, where to move a group.
 
-use super::time::{TimeError, TimeSpec, when};
+use super::time::{TimeError, TimeSpec, lacks_day, when};
 
 /// The words of Kafka, kcat, rpk and kafkactl for the start and the end of a log.
 const START: [&str; 4] = ["earliest", "oldest", "start", "beginning"];
@@ -114,7 +114,12 @@ pub fn reset_to(text: &str) -> Result<ResetPosition, String> {
         _ if END.contains(&text) => Ok(ResetPosition::Latest),
         Ok(count) if text.starts_with('-') => Ok(ResetPosition::By(count)),
         Ok(offset) if !text.starts_with('+') => Ok(ResetPosition::Offset(offset)),
-        _ => when(text).map(ResetPosition::Time).map_err(|why| no_time(why, OTHERS)),
+        _ => match when(text).map_err(|why| no_time(why, OTHERS))? {
+            time if time.is_future() && lacks_day(text) => Err(format!(
+                "this time is still to come today: write 'yesterday {text}', or 'today {text}' if you mean that"
+            )),
+            time => Ok(ResetPosition::Time(time)),
+        },
     }
 }
 

@@ -23,6 +23,11 @@ impl TimeSpec {
             TimeSpec::Ago(ms) => Millis(now.0.saturating_sub(ms)),
         }
     }
+
+    /// Whether the time is still to come. A script may take "now" from a clock that is a minute ahead.
+    pub fn is_future(self) -> bool {
+        matches!(self, TimeSpec::At(at) if at.0 > now().0 + 60_000)
+    }
 }
 
 /// Why a text is not a time.
@@ -118,6 +123,11 @@ fn local(text: &str, now: &jiff::Zoned) -> Option<jiff::Timestamp> {
         now.date().to_datetime(time_of_day(text).filter(|_| text.contains(':'))?)
     };
     time.to_zoned(now.time_zone().clone()).ok().map(|time| time.timestamp())
+}
+
+/// Whether a text that [`when`] accepts has no day.
+pub(super) fn lacks_day(text: &str) -> bool {
+    time_of_day(text.to_ascii_lowercase().trim_end_matches("utc").trim_end()).is_some()
 }
 
 /// Reads `9:00` or `18:00:05.250`, without a zone.

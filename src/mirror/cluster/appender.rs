@@ -3,7 +3,7 @@
 //! The end of such a topic says nothing about the mirror's position. So each round commits its
 //! records and the source's next offsets in one transaction.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::TopicName;
 use klog_client::{Client, ProducerRecord};
@@ -21,6 +21,7 @@ use crate::topic::{Partition, Piece, Positions, Topic};
 
 /// A header of each dead letter.
 const DEAD_LETTER_OFFSET: &[u8] = b"__dlq.errors.offset";
+const DEAD_LETTER_QUEUE: &[u8] = b"__dlq.errors.topic";
 
 pub struct Appender {
     leaders: Leaders,
@@ -41,6 +42,17 @@ struct Route {
 }
 
 impl Route {
+    /// The queue of a dead letter that must not become a job of `target`. A topic of letters takes
+    /// all, and a record that names its own topic is a replayed job.
+    fn other_queue(&self, record: &Record, target: &TopicName) -> Option<TopicName> {
+        if self.source == *target || target.starts_with("dlq.") {
+            return None;
+        }
+        let header = record.headers.iter().rfind(|header| header.key == DEAD_LETTER_QUEUE)?;
+        let queue = TopicName::new(str::from_utf8(header.value.as_deref()?).ok()?).ok()?;
+        (queue != *target && queue != self.source).then_some(queue)
+    }
+
     /// With another number of partitions, the producer places a key as Java's clients do.
     fn partition_for(&self, original: i32, record: &Record) -> Option<i32> {
         if record.key.is_some() && self.source_partitions != self.target_partitions {
@@ -82,7 +94,7 @@ impl Appender {
         Some(self.appended.get(&(source, partition.clone()))?.first)
     }
 
-    /// Creates missing topics, and changes no existing one.
+    /// Creates missing topics, and changes no existing one. A missing new name is likely a typo.
     pub async fn prepare(
         &mut self,
         topics: &[Topic],
@@ -92,6 +104,9 @@ impl Appender {
         self.leaders.refresh(&names).await?;
         let mut missing = topics.to_vec();
         missing.retain(|topic| !self.leaders.topics.contains_key(&topic.name));
+        if let Some(topic) = missing.iter().find(|it| *job.source_name(&it.name) != it.name) {
+            return Err(MirrorError::NothingToAppendTo { topic: topic.name.clone() });
+        }
         for topic in missing.iter().filter(|topic| topic.configs.is_none()) {
             (job.on_note)(MirrorNote::ConfigsUnknown { topic: topic.name.clone() });
         }
@@ -177,6 +192,11 @@ fn convert(
     route: &Route,
     job: &MirrorJob,
 ) -> Result<Vec<ProducerRecord>, BatchFault> {
+    let mut queues = BTreeSet::new();
+    records.retain(|record| route.other_queue(record, topic).map(|it| queues.insert(it)).is_none());
+    for queue in queues {
+        (job.on_note)(MirrorNote::OtherQueue { letters: route.source.clone(), queue });
+    }
     let all = records.len();
     records.retain(|record| !is_empty_dead_letter(record));
     if records.len() < all {

@@ -112,6 +112,31 @@ pub fn replace_file(
     write().map_err(cannot("write", &path))
 }
 
+/// The partitions at `path` that lack bytes of the manifest. `path` is a mirror's folder, or the
+/// folder of one partition; any other has no such partitions.
+///
+/// # Errors
+/// If the manifest cannot be read.
+pub fn incomplete_partitions(path: &Path) -> Result<Vec<(Partition, FolderError)>, FolderError> {
+    let path = path.canonicalize().map_err(cannot("read", path))?;
+    let mut found = Vec::new();
+    let Some(folder) = path.ancestors().take(2).find(|it| it.join(FILE).is_file()) else {
+        return Ok(found);
+    };
+    let Some(manifest) = Manifest::read(folder)? else { return Ok(found) };
+    for (name, topic) in &manifest.topics {
+        for (number, _) in (0..).zip(&topic.partitions) {
+            let partition = (TopicName::new(name)?, number);
+            if folder.join(named(&partition)).starts_with(&path)
+                && let Err(error) = manifest.check_segments(folder, &partition)
+            {
+                found.push((partition, error));
+            }
+        }
+    }
+    Ok(found)
+}
+
 impl Manifest {
     pub fn new(cluster_id: String) -> Manifest {
         let (topics, groups, share_groups, share_configs) = Default::default();

@@ -10,6 +10,7 @@ mod subjects;
 mod writer;
 
 pub use error::{FolderError, ManifestFault, SegmentFault};
+pub use manifest::incomplete_partitions;
 pub use reader::Reader;
 pub use subjects::{Subjects, Versions, read_subjects, write_subjects};
 pub use writer::Writer;

@@ -149,8 +149,20 @@ impl<'a> Schemas<'a> {
         Ok(())
     }
 
+    /// Whether the target needs no single schemas.
+    pub fn is_settled(&self) -> bool {
+        self.is_settled
+    }
+
+    /// Examines the first batch of a piece, and later the partition's next new batch all the same.
+    pub async fn sample(&mut self, piece: Piece) -> Result<(), MirrorError> {
+        let examined = self.carry(std::slice::from_ref(&piece)).await;
+        self.sampled.remove(&piece.partition);
+        examined
+    }
+
     /// Whether the schemas are copied one by one.
-    pub fn imports(&self) -> bool {
+    fn imports(&self) -> bool {
         !self.is_settled && self.import.can_write()
     }
 

@@ -2,8 +2,10 @@
 
 use std::fmt::Write as _;
 
-use harness::mirror::{assert_fails, klog, klog_in};
+use harness::mirror::{assert_fails, command, klog, klog_in};
 use harness::server::{Server, fresh};
+
+use super::terminal::Terminal;
 
 #[test]
 fn hints_notes_and_warnings_name_the_typed_cluster() {
@@ -27,6 +29,20 @@ fn hints_notes_and_warnings_name_the_typed_cluster() {
         }
     }
     assert_fails(klog(&format!("consume ordrs -eb {at}")), &[&format!("topics list -b {at}`")]);
+}
+
+#[test]
+fn change_on_a_terminal_names_the_default_profile() {
+    let (server, home) = fresh();
+    klog_in(home.path(), &format!("profiles create lab -b {}", server.address), "").output();
+    klog_in(home.path(), "profiles use lab", "").output();
+    for (line, is_named) in [("topics create t", true), ("topics list", false)] {
+        let mut terminal = Terminal::open();
+        let mut klog = command(line);
+        klog.env("XDG_CONFIG_HOME", home.path());
+        let child = terminal.spawn(klog);
+        assert_eq!(terminal.read_to_end(child).contains("default profile lab"), is_named, "{line}");
+    }
 }
 
 /// A command, and the ACLs that its hints name one after the other.
@@ -81,4 +97,16 @@ fn hinted_acls_are_the_least_that_let_a_command_work() {
         }
         run_as(&user, line).output();
     }
+
+    let at = &server.address;
+    run_as("user0", "profiles create own").output();
+    for (line, acl) in [
+        ("consume u -e --profile own", "read --on topic:u"),
+        ("mirror --from own --to ./backup t", "describe-configs --on topic:t"),
+    ] {
+        let hinted = format!("`klog acls create --allow User:user0 --do {acl} -b {at}`");
+        assert_fails(klog_in(home.path(), line, ""), &[&hinted]);
+    }
+    let create = "acls create --allow User:user0 --do read --on topic:u";
+    assert_fails(run_as("user0", create), &["an administrator must run this command"]);
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Write as _;
 
 use harness::broker::Broker;
-use harness::mirror::{COMPACTED, Cluster, QUICK, command, json_lines, klog};
+use harness::mirror::{COMPACTED, Cluster, QUICK, assert_fails, command, json_lines, klog};
 use harness::process::Running;
 use harness::wait::{PATIENCE, until};
 
@@ -150,4 +150,23 @@ fn group_that_is_further_on_the_target_stays_there() {
     target.commit("billing", "orders", &[3]);
     assert!(klog(&line).stderr.contains("group billing is ahead"));
     assert_eq!(target.committed("billing", "orders")[&0], 3);
+}
+
+#[test]
+fn check_of_segments_finds_the_gaps_of_a_backup() {
+    let (source, _broker) = cluster();
+    let backup = tempfile::tempdir().expect("a folder");
+    let path = backup.path().display();
+    for topic in ["emptied", "gone", "whole"] {
+        source.run(&format!("produce {topic}"), "a\n");
+    }
+    klog(&format!("mirror --from {source} --to {path}")).output();
+    let verify = |rest: &str| klog(&format!("dump-segment --verify {path}{rest}"));
+    verify("").output();
+    fs::write(backup.path().join("emptied-0/00000000000000000000.log"), "").expect("it is ours");
+    fs::remove_dir_all(backup.path().join("gone-0")).expect("it is ours");
+    assert_fails(verify(""), &["emptied-0", "gone-0", "mirror.json counts"]);
+    assert_fails(verify("/emptied-0"), &["mirror.json counts"]);
+    verify("/whole-0").output();
+    verify(" --topic whole").output();
 }

@@ -17,11 +17,10 @@ fn dead_letters_are_replayed_once() {
     let own = broker.address();
     let replay =
         |options: &str| klog(&format!("mirror --from {own} --to {own} --rename dlq.t=t {options}"));
-    let reject = || user.run("consume t -g g --share -e --exec cat;false").ok();
     user.run("topics create dlq.t -c errors.deadletterqueue.group.enable=true").ok();
     user.run("groups configs g -c errors.deadletterqueue.topic.name=dlq.t").ok();
     user.run("groups configs g -c errors.deadletterqueue.copy.record.enable=true").ok();
-    reject();
+    user.run("consume t -g g --share -e --exec cat;false").ok();
     assert_fails(replay(""), &["--append adds"]);
     assert_eq!(json_lines(&replay("--append --dry-run --format json").text())[0]["offsets"], 2);
     for records in [2, 0] {
@@ -31,7 +30,7 @@ fn dead_letters_are_replayed_once() {
 
     user.run("groups configs g -c errors.deadletterqueue.copy.record.enable=false").ok();
     user.feed("produce t", "lost\n").ok();
-    reject();
+    user.run("consume t -g g --share -n 1 --exec false").ok();
     assert_fails(replay("--append"), &["neither a key nor a value"]);
     assert_eq!(user.run("consume t -g g --share -e").ok(), "");
 }
@@ -104,4 +103,24 @@ fn append_that_would_loop_or_repeat_is_refused() {
         assert_fails(mirror(&format!("{options} --append")), &[cause]);
     }
     assert_eq!(own.run("consume a -e", "") + &own.run("consume b -e", ""), "1\n1\n");
+}
+
+#[test]
+fn letter_returns_only_to_its_own_queue() {
+    let (own, _broker) = cluster();
+    own.run("topics create mails pays", "");
+    own.run("produce dlq.all -H __dlq.errors.topic=mails", "mail\n");
+    own.run("produce dlq.all -H __dlq.errors.topic=pays", "pay\n");
+    let replay = |queue: &str| {
+        klog(&format!("mirror --from {own} --to {own} --rename dlq.all={queue} --append"))
+    };
+    assert_fails(replay("mail"), &["no topic mail to append to"]);
+    assert_fails(replay("mails"), &["belong to topic pays", "--rename dlq.all=pays"]);
+    assert_fails(replay("pays"), &["belong to topic mails"]);
+    assert_eq!(own.run("consume mails -e", ""), "mail\n");
+    assert_eq!(own.run("consume pays -e", ""), "pay\n");
+
+    own.run("produce dlq.all", "trimmed\n");
+    own.run("topics trim dlq.all --before latest --yes", "");
+    assert_fails(replay("mails"), &["offsets 2 to 2 of dlq.all-0"]);
 }

@@ -166,3 +166,15 @@ fn same_text_without_its_rules_is_another_schema() {
     );
     source.refused("klog mirror --from-config a --to-config b pay", 1, &["id 1 is another schema"]);
 }
+
+#[test]
+fn missing_schemas_fail_each_run() {
+    let [source, _target] = sides(&[]);
+    for _ in 0..2 {
+        source.refused(
+            "klog mirror --from-config a --to-config bare-b pay",
+            1,
+            &["ids of schemas"],
+        );
+    }
+}

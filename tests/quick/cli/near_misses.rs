@@ -1,7 +1,10 @@
 //! A number, pattern or key with two plausible readings changes nothing.
 
+use harness::mirror::assert_fails;
+use harness::process::run;
 use harness::server::{fresh, refusing};
 use harness::toolkit::User;
+use harness::wait::PATIENCE;
 
 #[test]
 fn time_without_its_sign_is_no_offset() {
@@ -126,4 +129,30 @@ fn mistyped_key_is_refused_with_the_right_one() {
     for change in ["-c my.plugin.level=1", "--unset my.plugin.level"] {
         user.run(&format!("cluster configs {change}")).ok();
     }
+}
+
+#[test]
+fn future_time_of_a_reset_needs_its_day() {
+    let (server, _data) = fresh();
+    let user = User::at(&server.address);
+    user.feed("produce t", "a\n").ok();
+    // In this zone, the hour is 12.
+    let hour = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs() / 3600 % 24;
+    let zone = format!("ZONE{}", i64::try_from(hour).expect("an hour") - 12);
+    let reset = |time: &str| {
+        let mut command = user.command(&format!("groups reset g --topic t --to {time}"));
+        run(command.env("TZ", &zone), b"", PATIENCE)
+    };
+    assert_fails(reset("23:00"), &["write 'yesterday 23:00'"]);
+    reset("9:00").output();
+    user.run("groups reset g --topic t --to 2999-01-01").has(0, &["in the future"]);
+}
+
+#[test]
+fn stray_number_and_short_retention_are_pointed_out() {
+    let (server, _data) = fresh();
+    let user = User::at(&server.address);
+    user.run("topics create t 3").has(0, &["-p 3 sets the number of partitions"]);
+    user.run("topics alter t -c retention.ms=18000").has(0, &["18 seconds"]);
+    user.run("topics trim t --before 5 -p 7").has(1, &["`klog topics describe t"]);
 }

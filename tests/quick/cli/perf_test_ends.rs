@@ -7,7 +7,7 @@ use serde_json::Value;
 use harness::process::Running;
 use harness::server::{Server, fresh, stderr};
 use harness::signal::Signal;
-use harness::wait::PATIENCE;
+use harness::wait::{PATIENCE, until};
 
 /// Runs `klog perf-test`, and returns its report and its stderr.
 fn perf_test(server: &Server, line: &str, code: i32) -> (Value, String) {
@@ -96,4 +96,19 @@ fn producers_give_up_a_dead_broker_after_the_timeout() {
         let ended = load.finish(PATIENCE);
         assert!(!ended.ok && ended.stderr.contains("the test ended early"), "{ended:?}");
     }
+}
+
+#[test]
+fn consumers_with_a_duration_report_a_dead_broker() {
+    let (server, _data) = with_group_delay("0");
+    perf_test(&server, "consume --topic t --duration 300ms", 0);
+    let line = "perf-test consume --topic t --duration 3s -g g -X auto.commit.interval.ms=10";
+    let load = Running::start(&mut server.process(line.split(' ')), b"");
+    until("the test reads", || {
+        let listed = server.output_of(["groups", "list", "--lag", "--format", "json"]);
+        listed.contains("\"lag\":0").then_some(())
+    });
+    server.stop_with(Signal::KILL);
+    let ended = load.finish(PATIENCE);
+    assert!(!ended.ok && ended.stderr.contains("stopped answering"), "{ended:?}");
 }

@@ -272,7 +272,15 @@ fn properties_file_of_all_clients_works_everywhere() {
 fn syntax_of_other_tools_is_answered_with_hints() {
     for (typed, hint) in [
         ("produce -t events", "`klog produce events`"),
-        ("consume --topic=events -e", "`klog consume events`"),
+        ("consume --topic=events -e", "`klog consume events -e`"),
+        ("topics create --topic n --partitions 3", "`klog topics create n --partitions 3`"),
+        ("groups reset --group g --topic t --to 0", "`klog groups reset g --topic t --to 0`"),
+        ("-P -b a:1 -t logs -K:", "`klog produce logs -K: -b a:1`"),
+        ("-C -t logs -o -5 -e", "`klog consume logs -o -5 -e`"),
+        ("-G billing logs -e", "`klog consume logs -e -g billing`"),
+        ("consume -t logs --password planted", "`klog consume logs --password"),
+        ("groups reset g --topic t --to-offset -1", "--to earliest or --to latest"),
+        ("topics list -X brokers=a:1", "-b a:1 names"),
         ("consume events --from-beginning", "-o earliest"),
         ("consume events -c 5", "-n 5"),
         ("topics describe --topic events", "`klog topics describe events`"),

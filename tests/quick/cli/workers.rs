@@ -69,11 +69,32 @@ fn broken_command_consumes_no_job_of_a_short_queue() {
     assert_eq!(rest(&user), numbers(0..2));
 }
 
-#[test]
-fn command_that_cannot_start_makes_no_dead_letters() {
-    let (user, _broker) = queue(3, &[]);
+fn queue_with_letters(jobs: usize, copies: bool) -> (User, Broker) {
+    let (user, broker) = queue(jobs, &[]);
     user.run("topics create dlq.t -c errors.deadletterqueue.group.enable=true").ok();
     user.run("groups configs g -c errors.deadletterqueue.topic.name=dlq.t").ok();
+    user.run(&format!("groups configs g -c errors.deadletterqueue.copy.record.enable={copies}"))
+        .ok();
+    (user, broker)
+}
+
+#[test]
+fn letter_without_a_copy_needs_a_working_command() {
+    let (user, _broker) = queue_with_letters(3, false);
+    assert_fails(work(&user, "cat; exit 1"), &["may be broken", "0 rejected"]);
+    assert_eq!(rest(&user), numbers(0..3));
+}
+
+#[test]
+fn worker_stops_after_100_dead_letters_in_a_row() {
+    let (user, _broker) = queue_with_letters(103, true);
+    assert_fails(work(&user, "cat; exit 1"), &["may be broken", "100 rejected"]);
+    assert_eq!(rest(&user), numbers(100..103));
+}
+
+#[test]
+fn command_that_cannot_start_makes_no_dead_letters() {
+    let (user, _broker) = queue_with_letters(3, true);
     assert_fails(work(&user, "exit 1"), &["may be broken"]);
     assert_eq!(rest(&user), numbers(0..3));
 }

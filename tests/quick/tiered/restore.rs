@@ -251,3 +251,27 @@ fn restore_reports_lost_folders_and_an_older_manifest() {
         assert!(!restored.ok && restored.stderr.contains(part), "{}", restored.stderr);
     }
 }
+
+#[test]
+fn restore_without_any_record_fails() {
+    let mut nodes = Nodes::new();
+    start(&mut nodes, 1, "");
+    nodes.klog("topics create t -c remote.storage.enable=true").text();
+    nodes.klog_with("produce t", b"unsealed\n").text();
+    until_copied(&nodes, "\"name\":\"t\"");
+    until_manifests(&nodes, 1);
+    nodes.wipe(1);
+    start(&mut nodes, 2, "");
+    assert_refused(
+        &nodes,
+        &format!("topics restore --all --from {}", url(&nodes)),
+        "has no record",
+    );
+}
+
+#[test]
+fn path_of_a_bucket_gets_its_address_as_a_hint() {
+    let (nodes, _) = with_records(50);
+    let line = format!("dump-segment --verify {}", bucket(&nodes).display());
+    harness::mirror::assert_fails(harness::mirror::klog(&line), &["give its address: file://"]);
+}

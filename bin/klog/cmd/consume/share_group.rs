@@ -90,6 +90,13 @@ impl ShareGroup {
         self.configs.as_ref().and_then(QueueConfigs::dead_letter_topic).is_some()
     }
 
+    /// Whether a dead letter has the key and the value of its record.
+    pub fn copies_records(&self) -> bool {
+        let key = "errors.deadletterqueue.copy.record.enable";
+        let value = self.configs.as_ref().and_then(|configs| configs.value(key));
+        value.is_some_and(|it| it.eq_ignore_ascii_case("true"))
+    }
+
     /// # Errors
     /// If the group cannot store its dead letters now.
     pub async fn check_dead_letters(&self) -> anyhow::Result<()> {

@@ -2,8 +2,8 @@
 //!
 //! A broken command fails just like one that refuses a record, before or after it has read the
 //! value. Only a success tells them apart. So the worker holds each record that a failure would
-//! drop, until a job succeeds; otherwise it gives the record back. A dead letter drops nothing, so
-//! it waits only for a command that has not even read a value.
+//! drop, until a job succeeds; otherwise it gives the record back. A dead letter with a copy drops
+//! nothing, so it waits only for a command that has not even read a value.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -26,7 +26,7 @@ use crate::signals::Signals;
 const TICK: Duration = Duration::from_millis(100);
 /// A service manager signals a job and klog one after the other.
 const SIGNAL_LAG: Duration = Duration::from_millis(20);
-/// The worker stops after so many failures in a row. Each one keeps a record locked.
+/// The worker stops after so many failures in a row.
 const MAX_FAILURES: usize = 100;
 /// The wait for a job that could prove the command. It also keeps the restarts of a service below
 /// systemd's limit, five in ten seconds.
@@ -36,8 +36,8 @@ pub struct Worker {
     command: String,
     jobs: usize,
     limit: Option<Duration>,
-    /// Whether -n is given.
-    is_counted: bool,
+    /// The value of -n.
+    count: Option<u64>,
     has_succeeded: bool,
     /// The failures since the last success.
     failures: usize,
@@ -62,7 +62,7 @@ impl Worker {
             command: args.exec.clone()?,
             jobs: args.jobs.unwrap_or(1).into(),
             limit: args.exec_timeout,
-            is_counted: args.max_messages.is_some(),
+            count: args.max_messages,
             has_succeeded: false,
             failures: 0,
             doubts: Vec::new(),
@@ -201,11 +201,16 @@ impl Worker {
             }
         };
         let ends_record = outcome == Acknowledgement::Reject || member.is_last_attempt(&record);
-        // With -n, `--exec false` moves the next records to the dead letters on purpose.
-        let is_letter = member.group.has_dead_letters() && (!has_not_begun || self.is_counted);
-        if !ends_record || is_letter {
+        if !ends_record {
             settle(member, &record, outcome, &cause).await;
             return Ok(());
+        }
+        // With -n, `--exec false` moves the next records to the dead letters on purpose.
+        let is_kept = member.group.copies_records() && (!has_not_begun || self.count.is_some());
+        if member.group.has_dead_letters() && (is_kept || self.count == Some(1)) {
+            settle(member, &record, outcome, &cause).await;
+            self.failures += 1;
+            return if self.failures < MAX_FAILURES { Ok(()) } else { Err(too_many_letters()) };
         }
         tracing::warn!("holding {place} until a job succeeds: {cause}");
         self.doubts.push(Doubt { record, outcome, cause });
@@ -228,6 +233,14 @@ impl Worker {
         let hint = "the records stay in the queue; to reject a bad record at once, exit with 65";
         advise(error, hint)
     }
+}
+
+fn too_many_letters() -> anyhow::Error {
+    let error = anyhow!("the command of --exec may be broken: {MAX_FAILURES} jobs failed in a row");
+    advise(
+        error,
+        "the dead-letter topic has their records; to reject a bad record without this limit, exit with 65",
+    )
 }
 
 async fn settle(

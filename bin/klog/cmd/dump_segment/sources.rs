@@ -31,6 +31,10 @@ pub fn place(disk: &dyn Disk, path: &Path) -> anyhow::Result<LogPath> {
         found => found.with_context(|| format!("cannot read {}", path.display()))?,
     };
     match found {
+        LogPath::NoLog { path } if let Some(url) = bucket_url(&path) => {
+            let error = anyhow!("{} has objects of tiered storage", path.display());
+            Err(advise(error, format!("give its address: {}", quoted(url))))
+        }
         LogPath::NoLog { path } => Err(anyhow!(
             "{} has no partition, and no file with the name of a log file",
             path.display()
@@ -38,6 +42,14 @@ pub fn place(disk: &dyn Disk, path: &Path) -> anyhow::Result<LogPath> {
         .hint("give a data directory (log.dirs), a partition's directory or a log file"),
         found => Ok(found),
     }
+}
+
+/// The address of a directory that is a bucket, or lies in one.
+fn bucket_url(path: &Path) -> Option<String> {
+    let path = path.canonicalize().ok()?;
+    let children = path.read_dir().ok()?.flatten().map(|entry| entry.path());
+    let mut clusters = path.ancestors().map(Path::to_owned).chain(children);
+    clusters.any(|it| it.join("bucket.id").is_file()).then(|| format!("file://{}", path.display()))
 }
 
 /// The logs at all paths. `--topic` and `-p` select partitions in data directories.

@@ -12,9 +12,10 @@ use serde::Serialize;
 
 use super::Args;
 use super::sources::{folders, place};
-use crate::exit::Hint as _;
+use crate::exit::{Hint as _, advise};
 use crate::logging::{LogArgs, is_quiet, wants_progress};
-use crate::output::{ListFormat, Progress, Row, Rows, count, is_narrow, or_dash};
+use crate::omissions;
+use crate::output::{ListFormat, Progress, Row, Rows, count, is_narrow, or_dash, stop_on};
 
 #[derive(Serialize)]
 struct FindingRow {
@@ -69,7 +70,9 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let fixes = fixes(&found);
     let (problems, first) = (found.len(), found.first().map(|it| it.fix.clone()));
     show(found, args.list_format())?;
+    let gaps = backup_gaps(args)?;
     let Some(fix) = first else {
+        stop_on(gaps)?;
         anyhow::ensure!(has_subject(&os, &paths)?, "no records were checked: found no segment");
         if args.list_format() == ListFormat::Table && !is_quiet(log) {
             let deep = if args.deep { "" } else { "; --deep also checks every record" };
@@ -77,6 +80,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         }
         return Ok(());
     };
+    gaps.into_iter().for_each(omissions::add);
     let what = format!("found {}", count(problems, "problem"));
     let hint = if fixes == 1 {
         fix
@@ -84,6 +88,23 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
         format!("{fix} (and {}, see --format json)", count(fixes - 1, "more command"))
     };
     Err(anyhow::anyhow!(what)).hint(hint)
+}
+
+/// A segment of `klog mirror` that is missing or cut between batches looks intact by itself.
+fn backup_gaps(args: &Args) -> anyhow::Result<Vec<anyhow::Error>> {
+    let filters = &args.filters;
+    let mut gaps = Vec::new();
+    for path in &args.paths {
+        for ((topic, number), error) in klog_mirror::incomplete_partitions(path)? {
+            if filters.topic.as_ref().is_none_or(|it| it.as_str() == topic.as_str())
+                && (filters.partition.is_empty() || filters.partition.contains(&number))
+            {
+                let hint = "the backup is incomplete; `klog mirror --accept-loss` restores the intact batches";
+                gaps.push(advise(error, hint));
+            }
+        }
+    }
+    Ok(gaps)
 }
 
 /// Whether the paths name a file, or have a segment.

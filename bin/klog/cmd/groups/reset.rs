@@ -87,6 +87,9 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     if let ResetPosition::Offset(offset) = args.to {
         values::check_offset("--to", offset, end)?;
     }
+    if matches!(args.to, ResetPosition::Time(time) if time.is_future()) {
+        tracing::warn!("the time of --to is in the future: the group skips all older records");
+    }
     let dry_run = args.change.dry_run;
     if !patterns.is_empty() && !dry_run && can_ask() {
         let groups = Vec::from_iter(plans.iter().map(|plan| plan.group.as_str())).join(", ");

@@ -4,7 +4,7 @@ use klog_base::{ErrorCode, quoted};
 use klog_mirror::{FolderError, GroupRefusal, MirrorError, MirrorNote, SchemaFault, Side, Step};
 
 use super::Args;
-use super::sides::SideArgs;
+use super::sides::{SideArgs, login};
 use crate::connect::{self, Failure};
 use crate::exit::advise;
 use crate::hints::ClusterOptions;
@@ -65,30 +65,27 @@ fn explain_step(step: Step, error: Failure, args: &Args) -> anyhow::Error {
     };
     let properties = SideArgs::of(args, side).options();
     let cluster = ClusterOptions { properties, ..ClusterOptions::default() };
-    connect::explain_at(error, &cluster, operations).context(step)
+    connect::explain_at(error, &cluster, &login(side), operations).context(step)
 }
 
-/// Takes the options that point another command at the source and at the target.
-pub fn explain_omission(omission: MirrorNote, [source, target]: &[String; 2]) -> anyhow::Error {
+/// `target` are the options that point another command at the target.
+pub fn explain_omission(omission: MirrorNote, target: &str) -> anyhow::Error {
     use MirrorNote as N;
-    let allow = |operation: &str, resource: &str, options: &str| {
-        let resource = quoted(resource);
-        format!(
-            "`klog acls create --allow User:NAME --do {operation} --on {resource}{options}` allows this"
-        )
-    };
     let remedy = match &omission {
         N::ConfigsDenied { topic, side } => {
-            let options = if *side == Side::Source { source } else { target };
-            allow("describe-configs", &format!("topic:{topic}"), options)
+            login(*side).grant("describe-configs", &format!("topic:{topic}"))
         }
         N::ShareConfigsDenied { group } => {
-            allow("describe-configs", &format!("group:{group}"), source)
+            login(Side::Source).grant("describe-configs", &format!("group:{group}"))
         }
-        N::HiddenGroups => allow("describe", "group:*", source),
+        N::HiddenGroups => login(Side::Source).grant("describe", "group:*"),
         N::HiddenTopics => "name the topics, or give the pattern '.*' for the visible ones".into(),
         N::ConfigDiffers { topic, key, original, .. } => {
             format!("`klog topics alter {topic} -c {key}={}{target}` corrects it", quoted(original))
+        }
+        N::OtherQueue { letters, queue } => {
+            let hint = format!("a run with --rename {letters}={queue} replays them");
+            return advise(omission, hint);
         }
         N::EmptyDeadLetters { .. } => {
             let hint = "letters have them only if the group has errors.deadletterqueue.copy.record.enable=true";
@@ -135,19 +132,18 @@ fn hint(error: &MirrorError, there: &str, is_dry_run: bool) -> Option<String> {
         E::AlreadyCopied { .. } => {
             "with another --name, --since TIME appends the records that the copy lacks".into()
         }
+        E::NothingToAppendTo { topic } => {
+            format!("check the name in --rename; `klog topics create {topic}{there}` creates it")
+        }
         E::AppendRefused { topic, source } => match source.code()? {
             ErrorCode::MessageTooLarge => larger_batches(topic),
-            ErrorCode::TopicAuthorizationFailed => format!(
-                "`klog acls create --allow User:NAME --do write --on topic:{topic}{there}` allows this"
-            ),
+            ErrorCode::TopicAuthorizationFailed => login(Side::Target).grant("write", &format!("topic:{topic}")),
             _ => return None,
         },
         E::LogAppendTime { topic } => {
             format!("`klog topics alter {topic} -c message.timestamp.type=CreateTime{there}`")
         }
-        E::CreationDenied { topic, .. } => format!(
-            "`klog acls create --allow User:NAME --do create --on topic:{topic}{there}` allows this"
-        ),
+        E::CreationDenied { topic, .. } => login(Side::Target).grant("create", &format!("topic:{topic}")),
         E::CreationRefused { .. } => {
             "create the topic on the target yourself; the mirror fills an empty topic".into()
         }

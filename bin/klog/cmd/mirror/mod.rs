@@ -233,7 +233,7 @@ fn check_append(args: &Args) -> anyhow::Result<()> {
 /// Prints each note once, also in a mirror that runs for weeks, and lists those that are omissions.
 fn note_printer(args: &Args) -> Box<OnNote> {
     let shown = Mutex::new(BTreeSet::new());
-    let options = [Side::Source, Side::Target].map(|side| SideArgs::of(args, side).options());
+    let options = SideArgs::of(args, Side::Target).options();
     let accepts_loss = args.accept_loss;
     let copies = !args.verify && !args.change.dry_run;
     Box::new(move |news| {

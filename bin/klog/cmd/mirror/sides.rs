@@ -1,6 +1,7 @@
 //! Parses the sides of a mirror, and connects to them.
 
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -11,12 +12,20 @@ use klog_registry::client::RegistryClient;
 
 use super::Args;
 use crate::client_args::ClientArgs;
-use crate::connect::Properties;
+use crate::connect::{Login, Properties};
 use crate::exit::{Hint as _, usage};
 use crate::{admin_args, profile, values};
 
 /// The pause between two attempts to connect.
 const PAUSE: Duration = Duration::from_millis(200);
+
+/// Of the source and the target, once they are connected.
+static LOGINS: [OnceLock<Login>; 2] = [const { OnceLock::new() }; 2];
+
+/// The login on a side, for hints.
+pub fn login(side: Side) -> Login {
+    LOGINS[side as usize].get().cloned().unwrap_or_default()
+}
 
 /// A side as the user names it.
 #[derive(Clone, Debug)]
@@ -138,6 +147,7 @@ async fn reach(args: &Args, side: Side) -> anyhow::Result<(Place, Option<Registr
         format!("`klog doctor{}` examines it; TLS or a login needs a profile", own.options());
     let client = admin_args::client(&client).await;
     let client = client.with_context(|| format!("cannot connect to the {side}")).hint(hint)?;
+    LOGINS[side as usize].get_or_init(|| Login::of(client.config()));
     Ok((Place::Cluster(client), registry))
 }
 

@@ -252,6 +252,7 @@ pub fn explained(failure: Failure) -> anyhow::Error {
         Failure::Transaction(error) => explain(error),
         Failure::Consume(error) => explain(error),
         Failure::Group(error) => explain(klog_client::ConsumeError::from(error)),
+        Failure::LeaderSilent => advise(failure, "`klog doctor` looks for the cause"),
         Failure::NotAcknowledged(_) => {
             advise(failure, "`klog doctor` looks for the cause; --timeout allows a longer wait")
         }

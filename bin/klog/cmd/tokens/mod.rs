@@ -62,7 +62,7 @@ fn explain(error: ClientError) -> anyhow::Error {
             "only a token's owner, its requester and its renewers may change it"
         }
         Some(ErrorCode::DelegationTokenAuthorizationFailed) => {
-            "`klog acls create --allow User:NAME --do create-tokens --on user:User:OWNER` allows this"
+            &crate::connect::Login::current().grant("create-tokens", "user:User:OWNER")
         }
         Some(ErrorCode::DelegationTokenExpired) => "`klog tokens create` makes a new one",
         _ => return crate::connect::explain(error),

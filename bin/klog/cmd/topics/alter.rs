@@ -108,7 +108,10 @@ async fn confirm(
         for (key, to) in changes.iter().filter(|(key, to)| to.is_some() || is_own(key)) {
             if let Some(loss) = klog_apply::loss(key, settings::value(&configs, key), to.as_deref())
             {
-                note(format!("the change of {key} for {name} {loss}"));
+                let ms =
+                    to.as_ref().filter(|_| key == "retention.ms").and_then(|it| it.parse().ok());
+                let kept = ms.map(|ms| format!("; {key} becomes {}", klog_base::ms_text(ms)));
+                note(format!("the change of {key} for {name} {loss}{}", kept.unwrap_or_default()));
                 asks |= can_ask();
             }
         }

@@ -39,6 +39,11 @@ pub struct Args {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     config_keys::check_for_topic(&args.configs)?;
+    if let Some(number) = args.names.iter().skip(1).find(|name| name.parse::<u32>().is_ok()) {
+        tracing::warn!(
+            "{number} is the name of another topic; -p {number} sets the number of partitions"
+        );
+    }
     let admin = admin(&args.common).await?;
     let topic = |name: &TopicName| NewTopic {
         name: name.clone(),

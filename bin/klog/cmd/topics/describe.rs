@@ -214,7 +214,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
     }
     let none = match topics.is_empty() {
-        true => none_seen(&admin).await?,
+        true => &none_seen(&admin).await?,
         false => "all partitions have all their replicas in sync",
     };
     rows.finish_or(|| none.to_owned())?;

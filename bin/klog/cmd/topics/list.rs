@@ -57,7 +57,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let mut topics = admin.list_topics().await.map_err(explain)?;
     topics.retain(|topic| args.internal || !topic.internal);
     let answer = match &args.pattern {
-        _ if topics.is_empty() => none_seen(&admin).await?,
+        _ if topics.is_empty() => &none_seen(&admin).await?,
         Some(pattern) => {
             topics.retain(|topic| pattern.is_match(&topic.name));
             "no topic matches: `klog topics list` shows all"

@@ -81,13 +81,12 @@ fn known_id(id: TopicId) -> Option<String> {
 }
 
 /// The answer to a question about all topics if the cluster lists none.
-async fn none_seen(admin: &Admin) -> anyhow::Result<&'static str> {
-    Ok(match admin.sees_all_topics().await.map_err(explain)? {
-        true => "no topics yet: `klog topics create NAME` creates one",
-        false => {
-            "no topics that you may see: `klog acls create --allow User:NAME --do describe --on topic:TOPIC` lets a user see one"
-        }
-    })
+async fn none_seen(admin: &Admin) -> anyhow::Result<String> {
+    if admin.sees_all_topics().await.map_err(explain)? {
+        return Ok("no topics yet: `klog topics create NAME` creates one".to_owned());
+    }
+    let hint = crate::connect::Login::current().grant("describe", "topic:TOPIC");
+    Ok(format!("no topics that you may see: {hint}"))
 }
 
 /// A broker's error about one topic. A missing topic gets the usual hint.

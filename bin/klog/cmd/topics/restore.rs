@@ -112,6 +112,7 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
         true => Some(folder_for_copies(&admin, &args, &target).await?),
         false => None,
     };
+    let mut partitions = Vec::new();
     for topic in &topics {
         let offsets = offsets.get(&topic.document.id).map_or(&[][..], Vec::as_slice);
         let replicas =
@@ -129,9 +130,17 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             restore(&admin, topic, (replicas, offsets), &args).await
         };
         match restored.await {
-            Ok(restored) => report(&restored, &mut outcome)?,
+            Ok(restored) => {
+                report(&restored, &mut outcome)?;
+                partitions.extend(restored.partitions);
+            }
             Err(error) => omissions::add(error),
         }
+    }
+    // The bucket cannot tell an empty topic from one without a sealed segment.
+    if !partitions.is_empty() && partitions.iter().all(|it| it.earliest == it.end) {
+        let hint = "brokers upload only sealed segments; `klog mirror` copies all records of a running cluster";
+        omissions::add(advise(anyhow!("the bucket has no record of these topics"), hint));
     }
     for (folder, cluster) in catalog.clusters.iter().filter(|_| args.all) {
         let is_source = topics.iter().any(|topic| topic.cluster.url() == folder.url());

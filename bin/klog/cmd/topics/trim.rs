@@ -12,9 +12,6 @@ use crate::omissions;
 use crate::output::{Outcome, count, local_time, note};
 use crate::values::{self, TimeSpec, TrimPosition};
 
-/// A script may take "now" from a clock that is so far ahead.
-const CLOCK_SKEW_MS: i64 = 60_000;
-
 /// Delete the oldest records of a topic
 #[derive(clap::Args, Debug)]
 #[command(after_long_help = "Examples:
@@ -103,9 +100,8 @@ fn check_position(args: &Args, latest: &Offsets, at_time: &Offsets) -> anyhow::R
             values::check_offset("--before", offset, end)?;
             anyhow::anyhow!("{name} has no offset {offset}: the largest end offset is {end}")
         }
-        TrimPosition::Time(TimeSpec::At(time))
-            if time.0 > values::now().0 + CLOCK_SKEW_MS
-                && at_time.values().all(|it| it.offset.is_none()) =>
+        TrimPosition::Time(when @ TimeSpec::At(time))
+            if when.is_future() && at_time.values().all(|it| it.offset.is_none()) =>
         {
             anyhow::anyhow!(
                 "{} is in the future, after all records of {name}",
