@@ -23,7 +23,7 @@ pub fn check_offset(option: &str, number: i64, end: i64) -> anyhow::Result<()> {
 }
 
 /// The spelling that options accept, if the number reads as a time of our years.
-pub(super) fn spelled_as_time(number: i64) -> Option<String> {
+pub fn spelled_as_time(number: i64) -> Option<String> {
     let last_year = year_of(now().0)? + YEARS_AHEAD;
     let is_likely = |year: i16| (FIRST_YEAR..=last_year).contains(&year);
     if let Some(time) = without_separators(number).filter(|time| is_likely(time.year())) {

@@ -12,7 +12,7 @@ mod span;
 mod text;
 mod time;
 
-pub use bare_time::check_offset;
+pub use bare_time::{check_offset, spelled_as_time};
 pub use config::{config, config_value};
 pub use duration::duration;
 pub use offset::{

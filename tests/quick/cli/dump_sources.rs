@@ -98,3 +98,13 @@ fn repair_that_leaves_a_damaged_file_fails() {
     fs::write(home.path().join("data/meta.properties"), "garbage").expect("room");
     assert_fails(dump(&home, "--repair --in-place data"), &["cannot repair", "meta.properties"]);
 }
+
+#[test]
+fn time_is_no_start_of_offsets() {
+    let home = home();
+    for mode in ["--records", "--batches"] {
+        let line = format!("{mode} --offsets 1700000000000.. data");
+        assert_fails(dump(&home, &line), &["--times @1700000000000.."]);
+    }
+    assert_eq!(dump(&home, "--records --offsets 99.. data").text(), "");
+}

@@ -16,7 +16,7 @@ use super::args::Isolation;
 use super::damage::{DamageCount, words};
 use super::filter::Filter;
 use super::record_printer::{RecordOrigin, RecordPrinter};
-use super::sources::{self, LogSource};
+use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
 use super::{Args, follow};
 use crate::logging::{LogArgs, wants_progress};
@@ -27,6 +27,7 @@ use klog_text::RecordView;
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();
     let sources = sources::log_sources(&*os.disk, &args.paths, &args.filters)?;
+    check_offsets(&*os.disk, &sources, args)?;
     let mut reading = RecordDump {
         args,
         filter: Filter::new(args),

@@ -1,15 +1,18 @@
 //! Resolves the paths on the command line.
 
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
 use klog_base::quoted;
-use klog_forensics::{FileKind, LogPath, PartitionDir, Segments, partition_dirs};
+use klog_forensics::{
+    FileKind, LogPath, PartitionDir, ScanItem, SegmentReader, Segments, StopAt, partition_dirs,
+};
 use klog_os::Disk;
 
-use super::args::Filters;
+use super::args::{Args, Filters};
 use crate::exit::{Hint as _, advise, usage};
-use crate::omissions;
+use crate::{omissions, values};
 
 /// The segments of one log.
 #[derive(Clone, Debug)]
@@ -77,6 +80,30 @@ pub fn log_sources(
         }
     }
     Ok(sources)
+}
+
+/// Refuses a start of `--offsets` that looks like a time, unless a log reaches it.
+pub fn check_offsets(disk: &dyn Disk, sources: &[LogSource], args: &Args) -> anyhow::Result<()> {
+    let from = args.filters.offsets.and_then(|span| span.from).filter(|_| !args.follow);
+    let Some((from, time)) = from.zip(from.and_then(values::spelled_as_time)) else {
+        return Ok(());
+    };
+    let mut is_reached = false;
+    for source in sources {
+        SegmentReader::new(disk, source.segments.clone()).for_each(from, i64::MAX, |_, item| {
+            is_reached |= matches!(item, ScanItem::Batch(batch) if batch.found.last_offset >= from);
+            anyhow::Ok(if is_reached {
+                ControlFlow::Break(StopAt::After)
+            } else {
+                ControlFlow::Continue(())
+            })
+        })?;
+        if is_reached {
+            return Ok(());
+        }
+    }
+    let error = usage(format!("--offsets {from} looks like a time, and no log has this offset"));
+    Err(advise(error, format!("write --times {time}.. for the time")))
 }
 
 /// Only a segment's name gives it a place in its log, so the reader of a folder skips other files.

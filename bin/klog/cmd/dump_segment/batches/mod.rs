@@ -12,7 +12,7 @@ use row::BatchRow;
 
 use super::damage::DamageCount;
 use super::filter::Filter;
-use super::sources::{self, LogSource};
+use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
 use super::{Args, follow};
 use crate::logging::{LogArgs, wants_progress};
@@ -21,6 +21,7 @@ use crate::output::{ListFormat, Progress, Row as _, Rows};
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();
     let sources = sources::log_sources(&*os.disk, &args.paths, &args.filters)?;
+    check_offsets(&*os.disk, &sources, args)?;
     let mut shown = BatchDump::new(args);
     for source in &sources {
         shown.filter.begin();

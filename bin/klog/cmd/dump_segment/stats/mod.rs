@@ -16,7 +16,7 @@ use log_stats::{LogStats, Segment};
 use super::Args;
 use super::damage::DamageCount;
 use super::filter::Filter;
-use super::sources::{self, LogSource};
+use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
 use crate::logging::{LogArgs, wants_progress};
 use crate::output::{ListFormat, Progress, Rows};
@@ -25,6 +25,7 @@ pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();
     let disk = &*os.disk;
     let sources = sources::log_sources(disk, &args.paths, &args.filters)?;
+    check_offsets(disk, &sources, args)?;
     let (from, to) = Filter::new(args).offsets();
     let mut total = 0;
     for source in &sources {
