@@ -1,20 +1,19 @@
 //! The broker under test: a child process on a free port.
 
-use std::fs::{self, File};
-use std::net::TcpStream;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
 use tempfile::TempDir;
 
 use crate::checkout;
-use crate::listening;
+use crate::node_process::NodeProcess;
 use crate::peers;
 use crate::ports::free_address;
 use crate::process::run;
-use crate::signal::{self, Signal};
+use crate::signal::Signal;
 use crate::wait::{PATIENCE, until};
 
 /// A setting that goes to the storage tool, not into the file.
@@ -45,11 +44,11 @@ pub struct Broker {
     kind: Kind,
     /// The kind that [`Broker::hand_over`] starts next.
     other: Kind,
+    process: NodeProcess,
     home: TempDir,
     data: PathBuf,
     settings: Vec<(String, String)>,
     address: String,
-    child: Child,
 }
 
 impl Broker {
@@ -75,15 +74,15 @@ impl Broker {
         let home = TempDir::new().expect("a temporary folder can be made");
         let (data, settings) = (home.path().join("data"), Vec::new());
         let address = free_address();
-        let command = klog_command_by(command, home.path(), &data, &address, &settings);
-        let child = wait_for_klog(command, home.path(), &address);
-        Broker { kind: Kind::Klog, other: KAFKA, home, data, settings, address, child }
+        let command = klog_command(command, &data, &address, &settings);
+        let process = launch_klog(command, home.path(), &address);
+        Broker { kind: Kind::Klog, other: KAFKA, process, home, data, settings, address }
     }
 
     /// The growth of the broker's peak memory during `work`, in bytes.
     pub fn memory_for(&self, work: impl FnOnce()) -> usize {
         let before = self.memory("VmRSS:");
-        let clear = format!("/proc/{}/clear_refs", self.child.id());
+        let clear = format!("/proc/{}/clear_refs", self.process.pid());
         // 5 resets the peak to the current value.
         fs::write(clear, "5").expect("a child's peak can be set back");
         work();
@@ -91,7 +90,7 @@ impl Broker {
     }
 
     fn memory(&self, which: &str) -> usize {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.child.id()));
+        let status = fs::read_to_string(format!("/proc/{}/status", self.process.pid()));
         let status = status.expect("a running broker has a status");
         let line = status.lines().find_map(|line| line.strip_prefix(which));
         let kib = line.and_then(|line| line.trim().strip_suffix(" kB")?.parse::<usize>().ok());
@@ -157,9 +156,9 @@ impl Broker {
         let settings: Vec<(String, String)> =
             settings.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();
         let address = free_address();
-        let child = launch(kind, home.path(), &data, &address, &settings);
+        let process = launch(kind, home.path(), &data, &address, &settings);
         let other = if kind == Kind::Klog { KAFKA } else { Kind::Klog };
-        Broker { kind, other, home, data, settings, address, child }
+        Broker { kind, other, process, home, data, settings, address }
     }
 
     /// `host:port`, for `bootstrap.servers`.
@@ -182,7 +181,7 @@ impl Broker {
 
     /// The broker's process id.
     pub fn pid(&self) -> u32 {
-        self.child.id()
+        self.process.pid()
     }
 
     /// The broker's log of all its starts so far.
@@ -201,104 +200,72 @@ impl Broker {
 
     /// kill -9.
     pub fn kill(&mut self) {
-        self.child.kill().expect("the broker can be killed");
-        self.child.wait().expect("a killed broker ends");
+        self.process.kill();
     }
 
     /// Sends SIGSTOP: the broker stops working, but its sockets still accept data.
     pub fn freeze(&mut self) {
-        signal::send(&self.child, Signal::STOP);
+        self.process.signal(Signal::STOP);
     }
 
     /// Continues after `freeze`.
     pub fn thaw(&mut self) {
-        signal::send(&self.child, Signal::CONT);
+        self.process.signal(Signal::CONT);
     }
 
     /// Sends SIGTERM. The broker must end by itself, with exit code 0 (Kafka: 143).
     pub fn stop(&mut self) {
-        signal::send(&self.child, Signal::TERM);
-        let ended = || self.child.try_wait().expect("a child can be waited for");
-        let status = until("the broker stops after SIGTERM", ended);
+        let status = self.process.stop();
         assert!(status.success() || !self.is_klog(), "SIGTERM ended in {status}");
     }
 
     /// Starts the broker again, on the same data and the same port.
     pub fn restart(&mut self) {
         let (home, data) = (self.home.path(), &self.data);
-        self.child = launch(self.kind, home, data, &self.address, &self.settings);
+        self.process = launch(self.kind, home, data, &self.address, &self.settings);
     }
 
     /// Starts the broker again and kills it (-9) after `delay`, ready or not.
     pub fn restart_and_kill_after(&mut self, delay: Duration) {
         let (home, data) = (self.home.path(), &self.data);
         let mut command = match self.kind {
-            Kind::Klog => klog_command(home, data, &self.address, &self.settings),
+            Kind::Klog => klog_command(checkout::klog(), data, &self.address, &self.settings),
             Kind::Kafka(version) => kafka_command(home, version),
         };
-        self.child = command.stdout(log_file(home)).spawn().expect("the broker starts");
+        self.process = NodeProcess::logging(&mut command, &home.join("log"));
         thread::sleep(delay);
         self.kill();
     }
 }
 
-impl Drop for Broker {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
-        if thread::panicking() {
-            let log = fs::read_to_string(self.home.path().join("log")).unwrap_or_default();
-            let lines: Vec<&str> = log.lines().collect();
-            let tail = &lines[lines.len().saturating_sub(60)..];
-            eprintln!("--- the broker's log ends with\n{}", tail.join("\n"));
-        }
-    }
-}
-
 type Settings = [(String, String)];
 
-fn launch(kind: Kind, home: &Path, data: &Path, address: &str, settings: &Settings) -> Child {
+fn launch(kind: Kind, home: &Path, data: &Path, address: &str, settings: &Settings) -> NodeProcess {
     match kind {
-        Kind::Klog => wait_for_klog(klog_command(home, data, address, settings), home, address),
+        Kind::Klog => {
+            launch_klog(klog_command(checkout::klog(), data, address, settings), home, address)
+        }
         Kind::Kafka(version) => launch_kafka(version, home, data, address, settings),
     }
 }
 
-fn log_file(home: &Path) -> File {
-    let path = home.join("log");
-    File::options().create(true).append(true).open(path).expect("the log file can be opened")
-}
-
-fn klog_command(home: &Path, data: &Path, listen: &str, settings: &Settings) -> Command {
-    klog_command_by(checkout::klog(), home, data, listen, settings)
-}
-
-fn klog_command_by(
-    mut command: Command,
-    home: &Path,
-    data: &Path,
-    listen: &str,
-    settings: &Settings,
-) -> Command {
+fn klog_command(mut command: Command, data: &Path, listen: &str, settings: &Settings) -> Command {
     command.args(["serve", "--listen", listen, "--data-dir"]).arg(data);
     for (key, value) in settings {
         command.args(["--set", &format!("{key}={value}")]);
     }
-    command.stderr(log_file(home));
     command
 }
 
-fn wait_for_klog(mut command: Command, home: &Path, address: &str) -> Child {
-    let log = || fs::read_to_string(home.join("log")).unwrap_or_default();
-    let broker = listening::start(&mut command, log);
-    assert_eq!(broker.address, address);
-    broker.child
+fn launch_klog(mut command: Command, home: &Path, address: &str) -> NodeProcess {
+    let (process, printed) = NodeProcess::serve(&mut command, Some(&home.join("log")));
+    assert_eq!(printed, address);
+    process
 }
 
 fn kafka_command(home: &Path, version: &str) -> Command {
     let mut command = peers::java_of(version);
-    command.arg("kafka.Kafka").arg(home.join("server.properties")).stdin(Stdio::null());
-    command.stdout(log_file(home)).stderr(log_file(home));
+    command.arg("kafka.Kafka").arg(home.join("server.properties"));
     command
 }
 
@@ -308,7 +275,7 @@ fn launch_kafka(
     data: &Path,
     address: &str,
     settings: &Settings,
-) -> Child {
+) -> NodeProcess {
     let config = home.join("server.properties");
     if !config.exists() {
         // Before 3.9 a quorum is a fixed list of voters.
@@ -325,13 +292,9 @@ fn launch_kafka(
         }
         peers::storage_tool(version, &words);
     }
-    let mut child = kafka_command(home, version).spawn().expect("java runs");
-    until("Apache Kafka listens", || {
-        let ended = child.try_wait().expect("a child can be waited for");
-        assert!(ended.is_none(), "{}", fs::read_to_string(home.join("log")).unwrap_or_default());
-        TcpStream::connect(address).ok()
-    });
-    child
+    let mut process = NodeProcess::logging(&mut kafka_command(home, version), &home.join("log"));
+    process.until_listening(address);
+    process
 }
 
 fn kafka_properties(data: &Path, address: &str, settings: &Settings, fixed: bool) -> String {

@@ -16,7 +16,6 @@ pub mod kcat;
 #[cfg(feature = "ci")]
 pub mod kerberos;
 pub mod klog_only;
-pub mod listening;
 #[cfg(feature = "ci")]
 pub mod loads;
 pub mod local_cluster;
@@ -24,6 +23,7 @@ pub mod localhost;
 #[cfg(feature = "ci")]
 pub mod managed;
 pub mod mirror;
+pub mod node_process;
 pub mod nodes;
 pub mod offsets;
 #[cfg(feature = "ci")]

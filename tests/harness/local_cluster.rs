@@ -1,19 +1,19 @@
 //! `klog serve --cluster`: the nodes of a cluster on this machine.
 
-use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 
 use klog::os::Os;
 use tempfile::TempDir;
 
 use crate::checkout;
+use crate::node_process::NodeProcess;
 use crate::raw::Raw;
 use crate::wait::until;
 
 pub struct LocalCluster {
-    process: Child,
+    process: NodeProcess,
     data: TempDir,
     /// The addresses of the nodes, in the order of their starts.
     pub addresses: Vec<String>,
@@ -52,7 +52,7 @@ impl LocalCluster {
 
     /// Stops all nodes, and starts them again.
     pub fn restart(&mut self, settings: &[&str]) {
-        self.stop();
+        self.process.stop();
         (self.process, self.addresses) = run(&self.data, self.addresses.len(), &[], settings);
     }
 
@@ -100,21 +100,23 @@ impl LocalCluster {
             (leader > 0).then_some(leader)
         })
     }
-
-    fn stop(&mut self) {
-        let pid = rustix::process::Pid::from_child(&self.process);
-        let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM); // it may have ended
-        let _ = self.process.wait();
-    }
 }
 
 impl Drop for LocalCluster {
     fn drop(&mut self) {
-        self.stop();
+        // The process stops its nodes, unless it is killed.
+        if self.process.ended().is_none() {
+            self.process.stop();
+        }
     }
 }
 
-fn run(data: &TempDir, nodes: usize, options: &[&str], settings: &[&str]) -> (Child, Vec<String>) {
+fn run(
+    data: &TempDir,
+    nodes: usize,
+    options: &[&str],
+    settings: &[&str],
+) -> (NodeProcess, Vec<String>) {
     run_as(checkout::klog(), data, nodes, options, settings)
 }
 
@@ -124,17 +126,14 @@ fn run_as(
     nodes: usize,
     options: &[&str],
     settings: &[&str],
-) -> (Child, Vec<String>) {
+) -> (NodeProcess, Vec<String>) {
     command.args(["serve", "--cluster", &nodes.to_string(), "--data-dir"]).arg(data.path());
     command.args(options);
     for setting in settings {
         command.args(["--set", setting]);
     }
-    let mut process = command.stdout(Stdio::piped()).spawn().expect("klog can be started");
-    let mut lines = BufReader::new(process.stdout.take().expect("it is piped")).lines();
-    let mut next = || lines.next()?.ok()?.strip_prefix("listening on ").map(str::to_owned);
-    let addresses = (0..nodes).map(|_| next().expect("each node listens")).collect();
-    // Later lines belong to nodes that were started again.
-    std::thread::spawn(move || lines.for_each(drop));
+    let (mut process, first) = NodeProcess::serve(&mut command, None);
+    let mut addresses = vec![first];
+    addresses.resize_with(nodes, || process.next_address());
     (process, addresses)
 }

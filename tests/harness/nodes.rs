@@ -5,12 +5,13 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
+use std::process::Command;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use crate::checkout::klog;
+use crate::node_process::{NodeProcess, print_if_failing};
 use crate::process::{Finished, run};
-use crate::signal::{self, Signal};
+use crate::signal::Signal;
 use crate::wait::{PATIENCE, until};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -23,7 +24,7 @@ pub struct Nodes {
     home: TempDir,
     /// For clients and for controllers.
     addresses: Vec<(String, String)>,
-    running: BTreeMap<usize, Child>,
+    running: BTreeMap<usize, NodeProcess>,
     /// The records that were acknowledged.
     pub written: usize,
 }
@@ -99,8 +100,8 @@ impl Nodes {
             .open(self.path(&format!("{node}.earlier-log")));
         earlier.unwrap().write_all(self.log(node).as_bytes()).unwrap();
         let file = |ending: &str| File::create(self.path(&format!("{node}.{ending}"))).unwrap();
-        let child = command.stdout(file("out")).stderr(file("log")).spawn().unwrap();
-        assert!(self.running.insert(node, child).is_none(), "node {node} runs twice");
+        let process = NodeProcess::spawn(command.stdout(file("out")).stderr(file("log")));
+        assert!(self.running.insert(node, process).is_none(), "node {node} runs twice");
     }
 
     pub fn peers(&self) -> String {
@@ -143,7 +144,7 @@ impl Nodes {
     }
 
     pub fn pid(&self, node: usize) -> u32 {
-        self.running[&node].id()
+        self.running[&node].pid()
     }
 
     pub fn log(&self, node: usize) -> String {
@@ -164,7 +165,7 @@ impl Nodes {
     }
 
     pub fn has_ended(&mut self, node: usize) -> bool {
-        self.running.get_mut(&node).unwrap().try_wait().unwrap().is_some()
+        self.running.get_mut(&node).unwrap().ended().is_some()
     }
 
     pub fn until_listening(&mut self, node: usize) {
@@ -182,27 +183,21 @@ impl Nodes {
 
     /// Waits until a node has ended with an error, and returns its log.
     pub fn refusal(&mut self, node: usize) -> String {
-        let child = self.running.get_mut(&node).unwrap();
-        let status = until(&format!("node {node} ends"), || child.try_wait().unwrap());
-        self.running.remove(&node);
+        let status = self.running.remove(&node).unwrap().until_ended();
         assert_eq!(status.code(), Some(1));
         self.log(node).split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     pub fn signal(&self, node: usize, signal: Signal) {
-        signal::send(&self.running[&node], signal);
+        self.running[&node].signal(signal);
     }
 
     pub fn stop(&mut self, node: usize) {
-        self.signal(node, Signal::TERM);
-        until(&format!("node {node} stops"), || self.has_ended(node).then_some(()));
-        self.running.remove(&node);
+        self.running.remove(&node).unwrap().stop();
     }
 
     pub fn kill(&mut self, node: usize) {
-        let mut child = self.running.remove(&node).unwrap();
-        child.kill().unwrap();
-        child.wait().unwrap();
+        self.running.remove(&node).unwrap().kill();
     }
 
     /// Kills a node, and takes its disk away.
@@ -320,16 +315,10 @@ impl Nodes {
 
 impl Drop for Nodes {
     fn drop(&mut self) {
-        for child in self.running.values_mut() {
-            let _ = child.kill(); // it may have ended
-            let _ = child.wait();
-        }
-        if std::thread::panicking() {
-            for node in 1..=NODES {
-                let earlier = fs::read_to_string(self.path(&format!("{node}.earlier-log")));
-                let Ok(log) = earlier.map(|earlier| earlier + &self.log(node)) else { continue };
-                let lines = Vec::from_iter(log.lines());
-                println!("node {node}:\n{}", lines[lines.len().saturating_sub(60)..].join("\n"));
+        self.running.clear();
+        for node in 1..=NODES {
+            if let Ok(earlier) = fs::read_to_string(self.path(&format!("{node}.earlier-log"))) {
+                print_if_failing(&format!("the log of node {node}"), || earlier + &self.log(node));
             }
         }
     }

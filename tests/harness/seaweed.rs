@@ -1,12 +1,13 @@
 //! SeaweedFS on loopback: a real server with the API of S3.
 
-use std::fs::{self, File};
-use std::process::{Child, Command, Stdio};
+use std::fs;
+use std::process::Command;
 
 use klog::config::{BucketUrl, RemoteConfig};
 use klog::remote::RemoteFolder;
 use tempfile::TempDir;
 
+use crate::node_process::NodeProcess;
 use crate::peers::fetched;
 use crate::ports::free_address;
 use crate::wait::until;
@@ -17,8 +18,8 @@ const IDENTITIES: &str = r#"{"identities":[{"name":"test","actions":["Admin","Re
 
 /// Killed when dropped.
 pub struct Seaweed {
-    child: Child,
-    home: TempDir,
+    process: NodeProcess,
+    _home: TempDir,
     /// `host:port` of the API of S3.
     pub address: String,
 }
@@ -46,7 +47,7 @@ impl Seaweed {
     /// Lets all other processes go first.
     pub fn yield_processors(&self) {
         for thread in
-            fs::read_dir(format!("/proc/{}/task", self.child.id())).expect("it runs").flatten()
+            fs::read_dir(format!("/proc/{}/task", self.process.pid())).expect("it runs").flatten()
         {
             let id = thread
                 .file_name()
@@ -82,27 +83,14 @@ impl Seaweed {
             command.arg(format!("-{part}.port={}", port(&free_address())));
             command.arg(format!("-{part}.port.grpc={}", port(&free_address())));
         }
-        let log = File::create(home.path().join("log")).expect("a file");
-        let child = command.stdout(Stdio::null()).stderr(log).spawn().expect("weed starts");
-        let mut server = Seaweed { child, home, address };
+        let process = NodeProcess::logging(&mut command, &home.path().join("log"));
+        let mut server = Seaweed { process, _home: home, address };
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
         let folder = folder(&server.address);
         until("SeaweedFS takes objects", || {
-            assert_eq!(server.child.try_wait().expect("a child"), None, "SeaweedFS has ended");
+            assert_eq!(server.process.ended(), None, "SeaweedFS has ended");
             runtime.block_on(folder.check_conditions("ready.json")).ok()
         });
         server
-    }
-}
-
-impl Drop for Seaweed {
-    fn drop(&mut self) {
-        let _ = self.child.kill(); // it may have ended
-        let _ = self.child.wait();
-        if std::thread::panicking() {
-            let log = fs::read_to_string(self.home.path().join("log")).unwrap_or_default();
-            let lines = Vec::from_iter(log.lines());
-            eprintln!("--- SeaweedFS said\n{}", lines[lines.len().saturating_sub(20)..].join("\n"));
-        }
     }
 }

@@ -7,9 +7,9 @@ use tempfile::TempDir;
 use tokio::net::TcpSocket;
 
 pub use crate::checkout::klog;
-use crate::listening::{self, Listening};
+use crate::node_process::NodeProcess;
 use crate::ports::free_address;
-use crate::signal::{self, Signal};
+use crate::signal::Signal;
 
 /// [`klog`] with assertions on its output.
 pub fn klog_assert<S: AsRef<std::ffi::OsStr>>(
@@ -35,7 +35,7 @@ pub fn with_hangup(klog: &Command) -> Command {
 
 /// A broker that ends with the test.
 pub struct Server {
-    broker: Listening,
+    process: NodeProcess,
     /// `127.0.0.1:PORT`
     pub address: String,
 }
@@ -77,9 +77,8 @@ impl Server {
     }
 
     fn spawn(address: &str, command: &mut Command) -> Server {
-        let broker = listening::start(command.args(["--listen", address]), String::new);
-        let address = broker.address.clone();
-        Server { broker, address }
+        let (process, address) = NodeProcess::serve(command.args(["--listen", address]), None);
+        Server { process, address }
     }
 
     /// A klog command that connects to this broker.
@@ -115,7 +114,7 @@ impl Server {
 
     /// The broker's process id.
     pub fn pid(&self) -> u32 {
-        self.broker.child.id()
+        self.process.pid()
     }
 
     /// Sends SIGTERM and waits for the end.
@@ -125,15 +124,8 @@ impl Server {
 
     /// Sends a signal and waits for the end.
     pub fn stop_with(mut self, signal: Signal) -> ExitStatus {
-        signal::send(&self.broker.child, signal);
-        self.broker.child.wait().expect("it ends")
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.broker.child.kill();
-        let _ = self.broker.child.wait();
+        self.process.signal(signal);
+        self.process.until_ended()
     }
 }
 

@@ -1,42 +1,29 @@
 //! Two Apache Kafka brokers in racks `a` and `b`, which send consumers to the replica in their rack. They end with the value.
 
-use std::process::{Child, Stdio};
-
+use harness::node_process::NodeProcess;
 use harness::peers::{KAFKA, java, storage_tool};
 use harness::ports::free_address;
-use harness::wait::until;
 
 /// The running brokers.
 pub struct Cluster {
     /// `127.0.0.1:PORT` of broker 1 and broker 2.
     pub addresses: Vec<String>,
-    children: Vec<Child>,
+    processes: Vec<NodeProcess>,
     _folder: tempfile::TempDir,
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        self.children.iter_mut().for_each(end);
-    }
 }
 
 impl Cluster {
     /// Ends broker 2 without a goodbye.
     pub fn kill_second(&mut self) {
-        end(&mut self.children[1]);
+        self.processes[1].kill();
     }
-}
-
-fn end(child: &mut Child) {
-    let _ = child.kill();
-    let _ = child.wait();
 }
 
 /// Starts both, and waits until they listen. Broker 1 is the controller too.
 pub fn start() -> Cluster {
     let folder = tempfile::tempdir().unwrap();
     let controller = free_address();
-    let mut cluster = Cluster { addresses: Vec::new(), children: Vec::new(), _folder: folder };
+    let mut cluster = Cluster { addresses: Vec::new(), processes: Vec::new(), _folder: folder };
     for (id, rack) in [(1, "a"), (2, "b")] {
         let address = free_address();
         let (roles, listener, format) = match id {
@@ -63,12 +50,12 @@ pub fn start() -> Cluster {
         let formatted = ["format", format, "-t", "AAAAAAAAAAAAAAAAAAAAAA", "-c", config];
         storage_tool(KAFKA, &formatted);
         let mut kafka = java();
-        kafka.args(["kafka.Kafka", config]).stdout(Stdio::null()).stderr(Stdio::null());
-        cluster.children.push(kafka.spawn().expect("java runs"));
+        kafka.args(["kafka.Kafka", config]);
+        cluster.processes.push(NodeProcess::logging(&mut kafka, &home.join("log")));
         cluster.addresses.push(address);
     }
-    for address in &cluster.addresses {
-        until("Apache Kafka listens", || std::net::TcpStream::connect(address).ok());
+    for (process, address) in cluster.processes.iter_mut().zip(&cluster.addresses) {
+        process.until_listening(address);
     }
     cluster
 }

@@ -8,8 +8,8 @@ use tempfile::TempDir;
 
 use harness::certificates::make_with_java_stores;
 use harness::checkout;
-use harness::listening::{self, Listening};
 use harness::local_cluster::LocalCluster;
+use harness::node_process::NodeProcess;
 use harness::ports::free_address;
 use harness::process::{Finished, run};
 
@@ -91,16 +91,6 @@ fn one_command_starts_a_cluster_whose_clients_log_in() {
     }
 }
 
-/// A node that is killed at the end.
-struct Node(Listening);
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.0.child.kill().ok();
-        self.0.child.wait().ok();
-    }
-}
-
 #[test]
 fn nodes_join_a_secured_cluster_with_their_own_files() {
     let folder = folder();
@@ -123,7 +113,7 @@ fn nodes_join_a_secured_cluster_with_their_own_files() {
     let start = |file: &Path, options: &str| {
         let mut command = checkout::klog();
         command.args(["serve", "--config"]).arg(file).args(options.split_whitespace());
-        Node(listening::start(&mut command, String::new))
+        NodeProcess::serve(&mut command, None).0
     };
     let _first = start(&config(1, &clients, &brokers), "");
     let alice = "-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN -X sasl.username=alice -X sasl.password=a";

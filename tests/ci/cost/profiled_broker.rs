@@ -6,7 +6,7 @@
 //! requests. So neither the start nor the elapsed time matters. Under callgrind each request
 //! outlasts the broker's time slice, which adds one `epoll_wait`.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 use std::thread;
@@ -20,7 +20,7 @@ use crate::cost::cases::Case;
 use crate::cost::counts::Counts;
 use crate::cost::profile::Profile;
 use harness::checkout;
-use harness::listening::{self, Listening};
+use harness::node_process::NodeProcess;
 use harness::raw::Raw;
 
 /// Callgrind writes a profile when this function is entered. No measured request calls it.
@@ -36,7 +36,8 @@ const IDLE: Duration = Duration::from_secs(1);
 
 /// A broker under callgrind. Killed when dropped.
 pub struct ProfiledBroker {
-    broker: Listening,
+    _process: NodeProcess,
+    address: String,
     _folder: TempDir,
     profile: PathBuf,
     parts: usize,
@@ -67,14 +68,19 @@ impl ProfiledBroker {
             .args(settings.iter().flat_map(|setting| ["--set", *setting]))
             // With several threads, the number of wake-ups would vary.
             .env("TOKIO_WORKER_THREADS", "1");
-        let log = folder.path().join("log");
-        command.stderr(File::create(&log).expect("a file for the log"));
-        let broker =
-            listening::start(&mut command, || fs::read_to_string(&log).unwrap_or_default());
-        let marker = Raw::connect(&broker.address);
+        let (process, address) = NodeProcess::serve(&mut command, Some(&folder.path().join("log")));
+        let marker = Raw::connect(&address);
         let (mark, tick) = Default::default();
-        let mut profiled =
-            ProfiledBroker { broker, _folder: folder, profile, parts: 0, marker, mark, tick };
+        let mut profiled = ProfiledBroker {
+            _process: process,
+            address,
+            _folder: folder,
+            profile,
+            parts: 0,
+            marker,
+            mark,
+            tick,
+        };
         let start = profiled.part().counts;
         assert!(
             start.allocations > 0.0 && start.syscall("futex") > 0.0,
@@ -99,7 +105,7 @@ impl ProfiledBroker {
     }
 
     pub fn connect(&self) -> Raw {
-        Raw::connect(&self.broker.address)
+        Raw::connect(&self.address)
     }
 
     /// The cost of one request, if `ask` makes `requests` of them.
@@ -137,12 +143,5 @@ impl ProfiledBroker {
         let text = fs::read_to_string(&part);
         let text = text.unwrap_or_else(|error| panic!("entering {MARK} made no part: {error}"));
         Profile::parse(&text)
-    }
-}
-
-impl Drop for ProfiledBroker {
-    fn drop(&mut self) {
-        self.broker.child.kill().ok();
-        self.broker.child.wait().ok();
     }
 }

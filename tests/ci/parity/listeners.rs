@@ -3,7 +3,6 @@
 
 use std::fs;
 use std::net::TcpStream;
-use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use klog::wire::describe_cluster::DescribeClusterRequest;
@@ -12,6 +11,7 @@ use klog::wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataRespon
 use tempfile::TempDir;
 
 use harness::checkout;
+use harness::node_process::NodeProcess;
 use harness::peers;
 use harness::ports::free_address;
 use harness::raw::Raw;
@@ -20,8 +20,8 @@ const LISTENER_NOT_FOUND: i16 = 72;
 
 /// A broker with custom listeners.
 struct Node {
-    child: Child,
-    home: TempDir,
+    process: NodeProcess,
+    _home: TempDir,
 }
 
 impl Node {
@@ -61,28 +61,9 @@ impl Node {
                 kafka
             }
         };
-        let log = || fs::File::options().create(true).append(true).open(home.path().join("log"));
-        let (out, err) = (log().expect("a log"), log().expect("a log"));
-        let child = command.stdin(Stdio::null()).stdout(out).stderr(err).spawn();
-        let mut node = Node { child: child.expect("the broker starts"), home };
-        let end = Instant::now() + harness::wait::PATIENCE;
-        while TcpStream::connect(address).is_err() {
-            let ended = node.child.try_wait().expect("a child can be waited for");
-            assert!(ended.is_none() && Instant::now() < end, "no broker: {}", node.log());
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        node
-    }
-
-    fn log(&self) -> String {
-        fs::read_to_string(self.home.path().join("log")).unwrap_or_default()
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
+        let mut process = NodeProcess::logging(&mut command, &home.path().join("log"));
+        process.until_listening(address);
+        Node { process, _home: home }
     }
 }
 
@@ -180,6 +161,6 @@ fn listener_without_an_advertised_address_names_no_broker() {
     assert!(answer.brokers.is_empty(), "{answer:?}");
     let partition = &answer.topics[0].partitions[0];
     assert_eq!((partition.error_code, partition.leader_id), (LISTENER_NOT_FOUND, -1));
-    let says_so = node.log().contains("advertised.listeners has no address for it");
-    assert!(Node::is_kafka() || says_so, "{}", node.log());
+    let says_so = node.process.log().contains("advertised.listeners has no address for it");
+    assert!(Node::is_kafka() || says_so, "{}", node.process.log());
 }

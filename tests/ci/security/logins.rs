@@ -3,8 +3,7 @@
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Command};
-use std::thread;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use klog::client::{SaslCredentials, SaslMechanism};
@@ -15,7 +14,7 @@ use tempfile::{NamedTempFile, TempDir};
 use crate::security::listener_tls::certificates;
 use harness::assert_speed;
 use harness::checkout;
-use harness::listening;
+use harness::node_process::NodeProcess;
 use harness::peers::{fetched, kafka_tool, source};
 use harness::ports::free_address;
 use harness::process::{Finished, run};
@@ -33,22 +32,12 @@ pub const TOPIC: &str = "greetings";
 /// klog with one listener for logins, and one without SASL. The user alice has the same password for every
 /// mechanism.
 pub struct Guarded {
+    process: NodeProcess,
     home: TempDir,
     /// The address that requires a login.
     pub address: String,
     /// The address without SASL.
     pub open: String,
-    child: Child,
-}
-
-impl Drop for Guarded {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
-        if thread::panicking() {
-            eprintln!("--- the broker's log\n{}", self.log());
-        }
-    }
 }
 
 impl Guarded {
@@ -73,12 +62,10 @@ impl Guarded {
         );
         let path = home.path().join("server.properties");
         fs::write(&path, config).expect("can be written");
-        let log = fs::File::create(home.path().join("log")).expect("can be created");
         let mut command = checkout::klog();
-        command.args(["serve", "-vv", "--config"]).arg(&path).stderr(log);
-        let text = || fs::read_to_string(home.path().join("log")).unwrap_or_default();
-        let child = listening::start(&mut command, text).child;
-        let guarded = Guarded { home, address, open, child };
+        command.args(["serve", "-vv", "--config"]).arg(&path);
+        let (process, _) = NodeProcess::serve(&mut command, Some(&home.path().join("log")));
+        let guarded = Guarded { process, home, address, open };
         let mut create = checkout::klog();
         create.args(["topics", "create", TOPIC, "-b", &guarded.open]);
         run(&mut create, b"", DEADLINE).output();
@@ -86,7 +73,7 @@ impl Guarded {
     }
 
     pub fn log(&self) -> String {
-        fs::read_to_string(self.home.path().join("log")).unwrap_or_default()
+        self.process.log()
     }
 
     /// Runs a klog command with properties.

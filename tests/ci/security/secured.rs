@@ -1,9 +1,7 @@
 //! klog's commands and client against Apache Kafka with TLS and SASL.
 
 use std::fs;
-use std::process::{Child, Stdio};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use klog::client::{SaslCredentials, SaslMechanism};
@@ -16,6 +14,7 @@ use harness::broker::Broker;
 use harness::certificates::make_with_java_stores;
 use harness::checkout;
 use harness::issuer::{accept_tokens, issuer};
+use harness::node_process::NodeProcess;
 use harness::peers;
 use harness::ports::free_address;
 use harness::process::{Finished, run};
@@ -29,9 +28,9 @@ const SESSION: Duration = Duration::from_millis(1500);
 /// tokens. The user
 /// alice has another password for each mechanism.
 struct Secured {
+    _process: NodeProcess,
     home: TempDir,
     addresses: Vec<String>,
-    child: Child,
 }
 
 /// The node that all tests share; the last one ends it.
@@ -43,13 +42,6 @@ fn secured() -> Arc<Secured> {
         *shared = Arc::downgrade(&node);
         node
     })
-}
-
-impl Drop for Secured {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
-    }
 }
 
 impl Secured {
@@ -99,19 +91,11 @@ impl Secured {
             format.args(["--add-scram", &user]);
         }
         run(&mut format, b"", DEADLINE).output();
-        let log = fs::File::create(home.path().join("log")).expect("can be created");
         let mut kafka = peers::java();
-        kafka.arg("kafka.Kafka").arg(&path).stdin(Stdio::null());
-        let also = log.try_clone().expect("a file can be shared");
-        let child = kafka.stdout(log).stderr(also).spawn().expect("java runs");
-        let node = Secured { home, addresses: addresses.into(), child };
-        let end = Instant::now() + DEADLINE;
-        while node.addresses.iter().any(|at| std::net::TcpStream::connect(at).is_err()) {
-            let log = || fs::read_to_string(node.home.path().join("log")).unwrap_or_default();
-            assert!(Instant::now() < end, "Apache Kafka did not start: {}", log());
-            thread::sleep(Duration::from_millis(50));
-        }
-        node
+        kafka.arg("kafka.Kafka").arg(&path);
+        let mut process = NodeProcess::logging(&mut kafka, &home.path().join("log"));
+        addresses.iter().for_each(|address| process.until_listening(address));
+        Secured { _process: process, home, addresses: addresses.into() }
     }
 
     fn address(&self, listener: &str) -> &str {

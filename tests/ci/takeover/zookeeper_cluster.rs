@@ -1,18 +1,16 @@
 //! A cluster of an older Apache Kafka, whose metadata is in ZooKeeper.
 
-use std::fs::{self, File};
-use std::net::TcpStream;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 
 use tempfile::TempDir;
 
 use harness::checkout;
+use harness::node_process::NodeProcess;
 use harness::peers::java_of;
 use harness::ports::free_address;
 use harness::process::Finished;
-use harness::signal::{self, Signal};
-use harness::wait::until;
 
 /// The Kafka whose jars include a ZooKeeper server.
 const ZOOKEEPER_OF: &str = "3.9.2";
@@ -21,7 +19,7 @@ const ZOOKEEPER_OF: &str = "3.9.2";
 pub struct ZooKeeper {
     pub address: String,
     config: PathBuf,
-    process: Process,
+    process: NodeProcess,
 }
 
 /// A broker's file and data, for Kafka and for klog.
@@ -31,13 +29,7 @@ pub struct Node {
     pub controllers: String,
     pub config: PathBuf,
     pub data: PathBuf,
-    process: Option<Process>,
-}
-
-/// Killed when dropped; its log is printed if the test fails.
-struct Process {
-    child: Child,
-    log: PathBuf,
+    process: Option<NodeProcess>,
 }
 
 pub struct ZooKeeperCluster {
@@ -45,35 +37,6 @@ pub struct ZooKeeperCluster {
     pub nodes: Vec<Node>,
     version: &'static str,
     _home: TempDir,
-}
-
-impl Process {
-    fn start(command: &mut Command, log: PathBuf) -> Process {
-        let file = File::options().create(true).append(true).open(&log).expect("can be opened");
-        command.stdin(Stdio::null()).stdout(file.try_clone().expect("a descriptor")).stderr(file);
-        Process { child: command.spawn().expect("the program starts"), log }
-    }
-
-    fn until_listening(&mut self, address: &str) {
-        until("the program listens", || {
-            let ended = self.child.try_wait().expect("a child can be waited for");
-            assert!(ended.is_none(), "{}", fs::read_to_string(&self.log).unwrap_or_default());
-            TcpStream::connect(address).ok()
-        });
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
-        if std::thread::panicking() {
-            let log = fs::read_to_string(&self.log).unwrap_or_default();
-            let lines: Vec<&str> = log.lines().collect();
-            let tail = &lines[lines.len().saturating_sub(30)..];
-            eprintln!("--- {} ends with\n{}", self.log.display(), tail.join("\n"));
-        }
-    }
 }
 
 impl ZooKeeper {
@@ -91,10 +54,10 @@ impl ZooKeeper {
         ZooKeeper { address, config, process }
     }
 
-    fn launch(config: &Path, address: &str) -> Process {
+    fn launch(config: &Path, address: &str) -> NodeProcess {
         let mut command = java_of(ZOOKEEPER_OF);
         command.arg("org.apache.zookeeper.server.quorum.QuorumPeerMain").arg(config);
-        let mut process = Process::start(&mut command, config.with_extension("log"));
+        let mut process = NodeProcess::logging(&mut command, &config.with_extension("log"));
         process.until_listening(address);
         process
     }
@@ -105,8 +68,7 @@ impl ZooKeeper {
     }
 
     pub fn stop(&mut self) {
-        self.process.child.kill().expect("can be killed");
-        self.process.child.wait().expect("a killed process ends");
+        self.process.kill();
     }
 }
 
@@ -150,7 +112,8 @@ impl ZooKeeperCluster {
         for node in &mut self.nodes {
             let mut command = java_of(self.version);
             command.arg("kafka.Kafka").arg(&node.config);
-            node.process = Some(Process::start(&mut command, node.config.with_extension("log")));
+            node.process =
+                Some(NodeProcess::logging(&mut command, &node.config.with_extension("log")));
         }
         self.nodes.iter_mut().for_each(Node::until_listening);
     }
@@ -166,14 +129,12 @@ impl Node {
     pub fn start_klog(&mut self, options: &[&str]) {
         let mut command = klog(&["serve", "--config"]);
         command.arg(&self.config).args(options);
-        self.process = Some(Process::start(&mut command, self.config.with_extension("log")));
+        self.process = Some(NodeProcess::logging(&mut command, &self.config.with_extension("log")));
         self.until_listening();
     }
 
     pub fn stop(&mut self) {
-        let mut process = self.process.take().expect("the node runs");
-        signal::send(&process.child, Signal::TERM);
-        until("the node has ended", || process.child.try_wait().expect("can be waited for"));
+        self.process.take().expect("the node runs").stop();
     }
 
     fn until_listening(&mut self) {

@@ -1,9 +1,9 @@
 //! A node of a [`KafkaCluster`](crate::cluster::kafka_cluster::KafkaCluster): a process with a folder of its own.
 
-use std::fs::{self, File};
+use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 use std::thread;
 
@@ -16,10 +16,11 @@ use crate::cluster::kafka_cluster::FIXED_VOTERS;
 use crate::cluster::network::Network;
 use crate::cluster::node_links;
 use crate::cluster::proxy::Proxy;
+use crate::node_process::{NodeProcess, print_if_failing};
 use crate::peers::{java, kafka_tool};
 use crate::ports::free_address;
 use crate::raw::Raw;
-use crate::signal::{self, Signal};
+use crate::signal::Signal;
 use crate::wait::until;
 
 /// The log directories of a node are folders of its own: `data`, and with [`TWO_DIRS`] also `more`.
@@ -53,7 +54,7 @@ pub struct KafkaNode {
     /// The folder of `server.properties`, the log and the data.
     folder: PathBuf,
     /// `None` once the process has ended.
-    child: Option<Child>,
+    process: Option<NodeProcess>,
     /// Paused, or cut off from the test.
     pub is_silent: bool,
 }
@@ -74,7 +75,7 @@ impl KafkaNode {
             environment: Vec::new(),
             secured: None,
             folder: home.join(id.to_string()),
-            child: None,
+            process: None,
             is_silent: false,
         };
         node.address = node.free_address();
@@ -103,7 +104,7 @@ impl KafkaNode {
 
     /// The id of its process.
     pub fn pid(&self) -> u32 {
-        self.child.as_ref().expect("the node runs").id()
+        self.process.as_ref().expect("the node runs").pid()
     }
 
     /// The folder of the metadata log.
@@ -113,42 +114,34 @@ impl KafkaNode {
 
     /// kill -9.
     pub fn kill(&mut self) {
-        let mut child = self.child.take().expect("the node runs");
-        child.kill().expect("the node can be killed");
-        child.wait().expect("a killed node ends");
+        self.process.take().expect("the node runs").kill();
     }
 
     /// Sends SIGSTOP: the node stops working, but its sockets still accept data.
     pub fn pause(&mut self) {
-        signal::send(self.child.as_ref().expect("the node runs"), Signal::STOP);
+        self.process.as_ref().expect("the node runs").signal(Signal::STOP);
         self.is_silent = true;
     }
 
     /// Ends [`KafkaNode::pause`].
     pub fn resume(&mut self) {
-        signal::send(self.child.as_ref().expect("the node runs"), Signal::CONT);
+        self.process.as_ref().expect("the node runs").signal(Signal::CONT);
         self.is_silent = false;
     }
 
     /// Stops the node in a controlled way.
     pub fn stop(&mut self) {
-        signal::send(self.child.as_ref().expect("the node runs"), Signal::TERM);
-        until("the node stops", || self.child.as_mut()?.try_wait().expect("a child's status"));
-        self.child = None;
+        self.process.take().expect("the node runs").stop();
     }
 
     /// Waits until the node ends by itself.
     pub fn until_ended(&mut self) -> ExitStatus {
-        let ended = || self.child.as_mut()?.try_wait().expect("a child's status");
-        let status = until("the node ends", ended);
-        self.child = None;
-        status
+        self.process.take().expect("the node runs").until_ended()
     }
 
     /// Fails if the process has ended by itself. Kafka's controllers end after a wrong response.
     pub fn assert_running(&mut self) {
-        let child = self.child.as_mut().expect("the node runs");
-        let ended = child.try_wait().expect("a child's status");
+        let ended = self.process.as_mut().expect("the node runs").ended();
         assert!(ended.is_none(), "node {} has ended: {ended:?}", self.id);
     }
 
@@ -164,7 +157,7 @@ impl KafkaNode {
     }
 
     pub fn is_responsive(&self) -> bool {
-        self.child.is_some() && !self.is_silent
+        self.process.is_some() && !self.is_silent
     }
 
     pub fn configure_controller(&self, bootstrap: &str, properties: &[(String, String)]) {
@@ -215,8 +208,6 @@ impl KafkaNode {
     }
 
     pub fn launch(&mut self) {
-        let log = File::options().create(true).append(true).open(self.folder.join("log"));
-        let log = log.expect("the log file can be opened");
         let mut command = match self.program {
             Program::Kafka => java(),
             Program::Klog => checkout::klog(),
@@ -229,9 +220,7 @@ impl KafkaNode {
         if let Some((network, at)) = &self.host {
             command = network.host(*at).run(&command);
         }
-        command.stdin(Stdio::null());
-        command.stdout(log.try_clone().expect("a file descriptor")).stderr(log);
-        self.child = Some(command.spawn().expect("java runs"));
+        self.process = Some(NodeProcess::logging(&mut command, &self.folder.join("log")));
         self.is_silent = false;
     }
 
@@ -252,19 +241,13 @@ impl KafkaNode {
             None => Raw::connect(&self.address).call(version, request),
         }
     }
-
-    fn log_tail(&self) -> String {
-        let log = self.log();
-        let lines: Vec<&str> = log.lines().collect();
-        lines[lines.len().saturating_sub(20)..].join("\n")
-    }
 }
 
 impl Drop for KafkaNode {
     fn drop(&mut self) {
-        if let Some(child) = &mut self.child {
-            child.kill().ok();
-            child.wait().ok();
+        // A running process prints its log itself.
+        if self.process.take().is_none() {
+            print_if_failing(&format!("the log of node {}", self.id), || self.log());
         }
         if let Some(folder) = std::env::var_os("KLOG_NODE_LOGS") {
             fs::create_dir_all(&folder).ok();
@@ -274,9 +257,6 @@ impl Drop for KafkaNode {
                 let data = copy.with_extension("files");
                 Command::new("cp").arg("-aT").args([&self.folder, &data]).status().ok();
             }
-        }
-        if thread::panicking() {
-            eprintln!("--- the log of node {} ends with\n{}", self.id, self.log_tail());
         }
     }
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::net::UnixDatagram;
 
+use harness::node_process::NodeProcess;
 use harness::process::Running;
 use harness::server::{Server, klog_assert, stderr};
 use harness::signal::{self, Signal};
@@ -54,18 +55,16 @@ fn service_manager_is_notified() {
     let data = tempfile::tempdir().expect("a folder");
     let path = data.path().join("notify");
     let socket = UnixDatagram::bind(&path).expect("a socket");
-    let mut child = harness::server::klog()
+    let mut serve = harness::server::klog();
+    serve
         .args(["serve", "--listen", "127.0.0.1:0", "-q", "--data-dir"])
         .arg(data.path().join("data"))
         .env("NOTIFY_SOCKET", &path)
-        .stdout(std::process::Stdio::null())
-        .spawn()
-        .expect("klog runs");
+        .stdout(std::process::Stdio::null());
+    let _node = NodeProcess::spawn(&mut serve);
     let mut buffer = [0; 64];
     let length = socket.recv(&mut buffer).expect("a message");
     assert_eq!(&buffer[..length], b"READY=1");
-    child.kill().expect("it runs");
-    child.wait().expect("it ends");
 }
 
 #[test]

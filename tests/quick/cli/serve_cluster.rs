@@ -1,29 +1,23 @@
 //! `klog serve` with several nodes: `--cluster`, `--join` and `--controller-listen`.
 
-use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::{Child, Stdio};
 
-use harness::listening;
+use harness::node_process::NodeProcess;
 use harness::ports::free_address;
 use harness::server::{Server, klog, klog_assert, stderr};
-use harness::signal::{self, Signal};
 
 /// Starts a cluster on free ports, and waits until all nodes listen.
-fn start(data: &Path, options: &[&str]) -> (Child, Vec<String>) {
+fn start(data: &Path, options: &[&str]) -> (NodeProcess, Vec<String>) {
     let mut command = klog();
     command.args(["serve", "-q", "--cluster", "3", "--data-dir"]).arg(data).args(options);
-    let mut child = command.stdout(Stdio::piped()).spawn().expect("klog runs");
-    let lines = BufReader::new(child.stdout.take().expect("a pipe")).lines();
-    let lines = lines.take(3).map(|line| line.expect("it is text"));
-    let addresses = lines.map(|line| line.replace("listening on ", "")).collect();
-    (child, addresses)
+    let (mut process, first) = NodeProcess::serve(&mut command, None);
+    let addresses = vec![first, process.next_address(), process.next_address()];
+    (process, addresses)
 }
 
-fn stop(mut child: Child) {
-    signal::send(&child, Signal::TERM);
-    assert!(child.wait().expect("it ends").success());
+fn stop(mut process: NodeProcess) {
+    assert!(process.stop().success());
 }
 
 fn consume(address: &str, topic: &str) -> String {
@@ -117,11 +111,10 @@ fn single_node_grows_when_others_join_it() {
 
     let controllers = free_address();
     let grown = Server::start_with(first.path(), &["--controller-listen", &controllers]);
-    let mut joined = listening::start(&mut join(&grown.address), String::new);
+    let (joined, address) = NodeProcess::serve(&mut join(&grown.address), None);
     // The new node has an id of its own, and serves the topics of the cluster.
-    assert_eq!(consume(&joined.address, "t"), "one\n");
+    assert_eq!(consume(&address, "t"), "one\n");
     let file = std::fs::read_to_string(second.path().join("meta.properties")).expect("it is there");
     assert!(file.contains("node.id=2\n"), "{file}");
-    signal::send(&joined.child, Signal::TERM);
-    assert!(joined.child.wait().expect("it ends").success());
+    stop(joined);
 }
