@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use harness::broker::Broker;
 use harness::clients::librdkafka;
-use harness::cluster::proxy::Proxy;
 use harness::managed::{bastion, unresolvable};
 use harness::peers::{fetched, kafka_tool};
+use harness::proxy::Proxy;
 use harness::raw::Raw;
 use harness::seaweed::{self, Seaweed};
 use harness::tiered::*;
@@ -180,8 +180,8 @@ fn consumers_read_both_tiers_of_apache_kafka() {
 /// bucket tears.
 #[test]
 fn topic_in_s3_survives_faults_and_is_restored() {
-    let (store, proxy) = (Seaweed::start(), Proxy::start());
-    proxy.set_target(&store.address);
+    let store = Seaweed::start();
+    let proxy = Proxy::to(&store.address);
     let mut old = klog(proxy.address());
     create_topic(&old, 9 << 20);
     let (producer, mut raw) = (transactional(&old, "one"), Raw::connect(old.address()));

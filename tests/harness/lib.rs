@@ -32,6 +32,7 @@ pub mod peers;
 pub mod ports;
 pub mod process;
 pub mod process_stats;
+pub mod proxy;
 pub mod raw;
 pub mod records;
 pub mod registry;

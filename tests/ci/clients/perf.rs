@@ -10,9 +10,9 @@ use tempfile::TempDir;
 use harness::assert_speed;
 use harness::broker::Broker;
 use harness::checkout;
-use harness::cluster::proxy::Proxy;
 use harness::peers::java;
 use harness::process::{Running, run};
+use harness::proxy::Proxy;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 /// Records per second.

@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 use klog::record::{BatchOptions, BatchProducer};
 
 use harness::broker::Broker;
-use harness::cluster::proxy::Proxy;
 use harness::cluster::replicas::batches;
 use harness::history::{Finding, Promise, RecordLocation, assert_none, check};
 use harness::loads::client_load::ClientLoad;
 use harness::loads::forgotten_batches::{explains, forgotten};
 use harness::loads::java_load::JavaLoad;
 use harness::loads::load::{Target, read_all};
+use harness::proxy::Proxy;
 use harness::raw::{Raw, batch_of};
 
 const TOPIC: &str = "t";

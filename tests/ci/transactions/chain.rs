@@ -15,9 +15,9 @@ use harness::broker::Broker;
 use harness::clients::transactions::SETTINGS;
 use harness::clients::transactor::Client;
 use harness::clients::transformer::{FENCED, GAVE_UP, Identity, Stage, Worker};
-use harness::cluster::proxy::Proxy;
 use harness::loads::txn_history::End;
 use harness::loads::txn_load::Load;
+use harness::proxy::Proxy;
 use harness::seed::{self, rounds};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;

@@ -7,7 +7,6 @@ pub mod loop_disk;
 pub mod network;
 pub mod node_disk;
 pub mod node_links;
-pub mod proxy;
 pub mod quorum_faults;
 pub mod quorum_state;
 pub mod replicas;

@@ -4,7 +4,6 @@
 pub mod admin;
 pub mod consumer_protocol;
 pub mod groups;
-pub mod proxy;
 pub mod records;
 pub mod setup;
 pub mod transactional_offsets;

@@ -13,6 +13,7 @@ use klog::client::{
 };
 
 use crate::assert_speed;
+use crate::proxy::Proxy;
 use crate::specs::setup::{client, read, topic, topic_with};
 
 /// Long enough for a busy machine; a specification that waits longer has failed.
@@ -120,7 +121,7 @@ pub async fn oversized_records_are_refused(address: &str) {
 
 /// Connections break again and again. Each record is written once, in order.
 pub async fn cut_connections_neither_lose_nor_duplicate_records(address: &str) {
-    let proxy = super::proxy::Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let direct = client(address).await;
     let topic = topic(&direct, "cuts", 1).await;
     let through = proxy.client().await;
@@ -135,7 +136,7 @@ pub async fn cut_connections_neither_lose_nor_duplicate_records(address: &str) {
         deliveries.push(producer.send(text(&topic, &n.to_string())).await.unwrap());
         if n % 1000 == 999 {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            proxy.cut();
+            proxy.disconnect();
         }
     }
     for delivery in deliveries {
@@ -155,7 +156,7 @@ pub async fn cut_connections_neither_lose_nor_duplicate_records(address: &str) {
 
 /// Without idempotence, a partition has one batch in flight, unless `may_reorder` allows more.
 pub async fn batches_are_pipelined_if_order_allows(address: &str) {
-    let proxy = super::proxy::Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let direct = client(address).await;
     let topic = topic(&direct, "in-flight", 1).await;
     let through = proxy.client().await;
@@ -168,7 +169,7 @@ pub async fn batches_are_pipelined_if_order_allows(address: &str) {
     };
     let producer = Producer::new(&through, config);
     producer.send(text(&topic, "first")).await.unwrap().await.unwrap();
-    proxy.held.send_replace(true);
+    proxy.hold_responses(true);
     let mut deliveries = Vec::new();
     for n in 0..5 {
         deliveries.push(producer.send(text(&topic, &n.to_string())).await.unwrap());
@@ -180,7 +181,7 @@ pub async fn batches_are_pipelined_if_order_allows(address: &str) {
         deliveries.iter().all(|delivery| delivery.now().is_none()),
         "the proxy holds the replies back"
     );
-    proxy.held.send_replace(false);
+    proxy.hold_responses(false);
     for delivery in deliveries {
         delivery.await.unwrap();
     }
@@ -189,7 +190,7 @@ pub async fn batches_are_pipelined_if_order_allows(address: &str) {
 /// Without a reply, records fail after `delivery.timeout.ms` and report whether they may have been
 /// written.
 pub async fn deliveries_time_out(address: &str) {
-    let proxy = super::proxy::Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let direct = client(address).await;
     let topic = topic(&direct, "timeout", 1).await;
     let through = proxy.client().await;

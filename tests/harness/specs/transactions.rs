@@ -15,7 +15,7 @@ use tokio::time::Instant;
 pub use super::transactional_offsets::{
     consume_transform_produce_is_exactly_once, offsets_of_a_stale_member_are_refused,
 };
-use crate::specs::proxy::Proxy;
+use crate::proxy::Proxy;
 use crate::specs::setup::{client, read, topic};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -271,7 +271,7 @@ pub async fn error_classes_match_the_recovery(address: &str) {
 pub async fn returning_producer_aborts_its_open_transaction(address: &str) {
     let direct = client(address).await;
     let topic = topic(&direct, "comes-back", 1).await;
-    let proxy = Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let gone = producer(&proxy.client().await, "comes-back").await;
     gone.begin().unwrap();
     gone.send(record(&topic, 0, "left")).await.unwrap().await.unwrap();
@@ -340,7 +340,7 @@ pub async fn runtime_can_end_during_a_transaction(address: &str) {
 pub async fn transaction_succeeds_after_a_lost_record(address: &str) {
     let direct = client(address).await;
     let topic = topic(&direct, "lost", 1).await;
-    let proxy = Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let client = proxy.client().await;
     let config = ProducerConfig { delivery_timeout: Duration::from_millis(700), ..config("lost") };
     let producer = TransactionalProducer::init(&client, config).await.unwrap();
@@ -401,7 +401,7 @@ pub async fn transaction_succeeds_after_a_refused_record(address: &str) {
 pub async fn cut_connections_break_no_transaction(address: &str) {
     let direct = client(address).await;
     let topic = topic(&direct, "cut-transactions", 2).await;
-    let proxy = Proxy::start(address.to_owned()).await;
+    let proxy = Proxy::to(address);
     let producer = producer(&proxy.client().await, "cut").await;
     let seed = rand::random();
     println!("seed {seed}");
@@ -417,13 +417,13 @@ pub async fn cut_connections_break_no_transaction(address: &str) {
             sent[partition as usize].push(value);
             if random.random_ratio(1, 20) {
                 tokio::time::sleep(Duration::from_millis(random.random_range(0..10))).await;
-                proxy.cut();
+                proxy.disconnect();
             }
         }
         let (proxy, delay) = (&proxy, Duration::from_millis(random.random_range(0..10)));
         let cut = async {
             tokio::time::sleep(delay).await;
-            proxy.cut();
+            proxy.disconnect();
         };
         if random.random_ratio(1, 4) {
             let (aborted, ()) = tokio::join!(producer.abort(), cut);

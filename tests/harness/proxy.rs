@@ -1,5 +1,5 @@
-//! A TCP proxy at the broker's advertised address. It can lose the broker's responses, like a
-//! broken network, pause all traffic, like a stalled one, and cut the link.
+//! A TCP proxy in front of a server. It loses or holds responses, pauses all traffic, and closes or
+//! refuses connections.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -8,7 +8,12 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use klog::client::{Client, ClientConfig};
+
+use crate::wait::within;
+
 const DEADLINE: Duration = Duration::from_secs(20);
+const POLL: Duration = Duration::from_millis(1);
 /// Longer than any test.
 const FOR_EVER: Duration = Duration::from_secs(86_400);
 
@@ -21,6 +26,8 @@ pub struct Proxy {
 struct ProxyState {
     target: OnceLock<String>,
     open: Mutex<Vec<TcpStream>>,
+    refuses: AtomicBool,
+    holds_responses: AtomicBool,
     drops_responses: AtomicBool,
     lost: AtomicUsize,
     sent: AtomicUsize,
@@ -39,6 +46,27 @@ impl Proxy {
         Proxy { address, shared }
     }
 
+    /// Starts to forward to `target`.
+    pub fn to(target: &str) -> Proxy {
+        let proxy = Proxy::start();
+        proxy.set_target(target);
+        proxy
+    }
+
+    /// A client that connects through the proxy, whatever address the broker advertises.
+    pub async fn client(&self) -> Client {
+        let config = ClientConfig {
+            bootstrap: vec![self.address.clone()],
+            broker_address: Some(self.address.clone()),
+            // Backoffs that grew while the proxy refused must not use up a test's short timeouts.
+            retry_backoff: Duration::from_millis(20),
+            retry_backoff_max: Duration::from_millis(100),
+            reconnect_backoff_max: Duration::from_millis(100),
+            ..ClientConfig::default()
+        };
+        Client::connect(config).await.expect("the broker answers")
+    }
+
     /// The proxy's address.
     pub fn address(&self) -> &str {
         &self.address
@@ -51,11 +79,26 @@ impl Proxy {
 
     /// Waits until clients have sent this many bytes.
     pub fn wait_until_sent(&self, bytes: usize) {
-        let end = Instant::now() + DEADLINE;
-        while self.shared.sent.load(Ordering::Acquire) < bytes {
-            assert!(Instant::now() < end, "clients send nothing");
-            thread::sleep(Duration::from_millis(1));
+        let has_sent = || self.shared.sent.load(Ordering::Acquire) >= bytes;
+        within(DEADLINE).every(POLL).until("clients send", has_sent);
+    }
+
+    /// Closes all connections.
+    pub fn disconnect(&self) {
+        self.shared.close_all();
+    }
+
+    /// Sets whether new connections are refused. A refusal also closes the open ones.
+    pub fn refuse(&self, refuses: bool) {
+        self.shared.refuses.store(refuses, Ordering::Release);
+        if refuses {
+            self.disconnect();
         }
+    }
+
+    /// Sets whether responses wait in the proxy. Requests still pass.
+    pub fn hold_responses(&self, holds: bool) {
+        self.shared.holds_responses.store(holds, Ordering::Release);
     }
 
     /// Pauses all traffic for `duration`, and loses nothing.
@@ -80,13 +123,10 @@ impl Proxy {
     /// Forwards requests and drops responses until `count` pieces of them are lost. Then closes all
     /// connections.
     pub fn drop_responses(&self, count: usize) {
-        let (shared, end) = (&self.shared, Instant::now() + DEADLINE);
-        shared.lost.store(0, Ordering::Release);
+        self.shared.lost.store(0, Ordering::Release);
+        let are_lost = || self.shared.lost.load(Ordering::Acquire) >= count;
         self.drop_responses_during(|| {
-            while shared.lost.load(Ordering::Acquire) < count {
-                assert!(Instant::now() < end, "the broker does not answer");
-                thread::sleep(Duration::from_millis(1));
-            }
+            within(DEADLINE).every(POLL).until("the broker answers", are_lost)
         });
     }
 
@@ -104,12 +144,17 @@ impl ProxyState {
         let Some(broker) = self.target.get().and_then(|to| TcpStream::connect(to).ok()) else {
             return;
         };
+        let clone = |stream: &TcpStream| stream.try_clone().expect("a socket can be cloned");
+        // Under the lock, so that no connection slips past the start of a refusal.
+        let mut open = self.open.lock().expect("no panic");
+        if self.refuses.load(Ordering::Acquire) {
+            return;
+        }
         for stream in [&client, &broker] {
             stream.set_nodelay(true).ok();
-            let own = stream.try_clone().expect("a socket can be cloned");
-            self.open.lock().expect("no panic").push(own);
+            open.push(clone(stream));
         }
-        let clone = |stream: &TcpStream| stream.try_clone().expect("a socket can be cloned");
+        drop(open);
         let (to_client, to_broker) = (clone(&client), clone(&broker));
         let shared = self.clone();
         let count = move |bytes: &[u8]| {
@@ -121,6 +166,9 @@ impl ProxyState {
         let shared = self.clone();
         let forwards = move |bytes: &[u8]| {
             shared.hold();
+            while shared.holds_responses.load(Ordering::Acquire) {
+                thread::sleep(POLL);
+            }
             let drops_responses = shared.drops_responses.load(Ordering::Acquire);
             shared
                 .lost
@@ -140,7 +188,7 @@ impl ProxyState {
     fn hold(&self) {
         let is_held = |until: Option<Instant>| until.is_some_and(|until| Instant::now() < until);
         while is_held(*self.held_until.lock().expect("no panic")) {
-            thread::sleep(Duration::from_millis(1));
+            thread::sleep(POLL);
         }
     }
 }
