@@ -8,7 +8,7 @@ use rdkafka::consumer::Consumer;
 use harness::broker::Broker;
 use harness::clients::librdkafka::{self, Admin};
 use harness::history::{Promise, assert_none, check};
-use harness::loads::load::{Load, PLAIN, Target, read_all};
+use harness::loads::load::{LibrdkafkaLoad, PLAIN, Target, read_all};
 use harness::peers::{fetched, kafka_tool};
 use harness::process::Running;
 use harness::records::{Record, from_lines, one_of_each};
@@ -148,12 +148,13 @@ fn deleting_a_topic_under_load_leaves_others_intact() {
     };
     let stays = target("stays", "1");
     stays.create(broker.address());
-    let load = Load::start(broker.address(), &stays, PLAIN.0);
+    let load = LibrdkafkaLoad::start(broker.address(), &stays, PLAIN.0);
     let admin = Admin::new(broker.address());
     for round in 0..20 {
         let goes = target("goes", if round % 2 == 0 { "1" } else { "100000" });
         goes.create(broker.address());
-        let doomed = Load::start(broker.address(), &goes, &[("message.timeout.ms", "500")]);
+        let doomed =
+            LibrdkafkaLoad::start(broker.address(), &goes, &[("message.timeout.ms", "500")]);
         doomed.wait_for_progress();
         admin.delete("goes");
         doomed.finish();

@@ -18,7 +18,7 @@ use rand::rngs::StdRng;
 
 use harness::broker::Broker;
 use harness::checkout;
-use harness::loads::load::{IDEMPOTENT, Load, Target};
+use harness::loads::load::{IDEMPOTENT, LibrdkafkaLoad, Target};
 use harness::raw::Raw;
 use harness::seed::{self, rounds};
 use harness::signal::{self, Signal};
@@ -49,7 +49,7 @@ fn campaign(assignors: [&'static str; 2]) {
         codec: "none",
     };
     target.create(broker.address());
-    let load = Load::start(broker.address(), &target, IDEMPOTENT.0);
+    let load = LibrdkafkaLoad::start(broker.address(), &target, IDEMPOTENT.0);
     let assignor = assignors[random.random_range(0..2)];
     let commit = ["auto", "sync", "async"][random.random_range(0..3)];
     println!("--assignor {assignor} --commit {commit}");

@@ -14,7 +14,7 @@ use rand::rngs::StdRng;
 use harness::broker::Broker;
 use harness::dump::{dump, dump_metadata};
 use harness::history::{Finding, Promise, assert_none, check};
-use harness::loads::load::{IDEMPOTENT, Load, PLAIN, Target, read_all};
+use harness::loads::load::{IDEMPOTENT, LibrdkafkaLoad, PLAIN, Target, read_all};
 use harness::seed::{self, rounds};
 
 #[test]
@@ -36,7 +36,7 @@ fn campaign((settings, promise): (&[(&str, &str)], Promise)) {
         let target = Target::draw(format!("leg-{leg}"), leg % 2 == 1, &mut chance);
         println!("{target:?}");
         target.create(broker.address());
-        let load = Load::start(broker.address(), &target, settings);
+        let load = LibrdkafkaLoad::start(broker.address(), &target, settings);
         for _ in 0..kills {
             strike(&mut broker, &load, &mut chance);
         }
@@ -57,7 +57,7 @@ fn campaign((settings, promise): (&[(&str, &str)], Promise)) {
 }
 
 /// Kills the broker at a random moment and restarts it. Sometimes kills it again during recovery.
-fn strike(broker: &mut Broker, load: &Load, chance: &mut StdRng) {
+fn strike(broker: &mut Broker, load: &LibrdkafkaLoad, chance: &mut StdRng) {
     load.wait_for_progress();
     thread::sleep(Duration::from_millis(chance.random_range(0..300)));
     broker.kill();
@@ -82,7 +82,7 @@ fn kill_9_with_acks_0_loses_records_and_the_checker_reports_it() {
     let mut broker = Broker::start();
     let target = Target { topic: "t".into(), partitions: 4, configs: vec![], codec: "none" };
     target.create(broker.address());
-    let load = Load::start(broker.address(), &target, &[("acks", "0")]);
+    let load = LibrdkafkaLoad::start(broker.address(), &target, &[("acks", "0")]);
     load.wait_for_progress();
     broker.freeze();
     load.wait_for_progress();

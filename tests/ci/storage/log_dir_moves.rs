@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use harness::broker::Broker;
 use harness::clients::librdkafka::Admin;
 use harness::history::{Promise, assert_none, check};
-use harness::loads::load::{IDEMPOTENT, Load, Target, read_all};
+use harness::loads::load::{IDEMPOTENT, LibrdkafkaLoad, Target, read_all};
 use harness::raw::{Raw, batch};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
@@ -130,7 +130,7 @@ fn partition_moves_back_and_forth_under_load() {
     let small = vec![("segment.bytes", "1048576".to_owned()), ("flush.messages", "1".to_owned())];
     let target = Target { topic: "t".into(), partitions: 1, configs: small, codec: "none" };
     target.create(broker.address());
-    let load = Load::start(broker.address(), &target, IDEMPOTENT.0);
+    let load = LibrdkafkaLoad::start(broker.address(), &target, IDEMPOTENT.0);
     let mut raw = Raw::connect(broker.address());
     for _ in 0..4 {
         load.wait_for_progress();

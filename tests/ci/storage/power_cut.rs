@@ -15,7 +15,7 @@ use harness::cluster::loop_disk::LoopDisk;
 use harness::dump::{dump, dump_metadata};
 use harness::history::{Promise, RecordLocation, assert_none, check};
 use harness::klog_only::{KlogOnly, klog_on};
-use harness::loads::load::{IDEMPOTENT, Load, PLAIN, Target, read_all};
+use harness::loads::load::{IDEMPOTENT, LibrdkafkaLoad, PLAIN, Target, read_all};
 use harness::seed::{self, rounds};
 
 #[test]
@@ -38,7 +38,7 @@ fn campaign((settings, promise): (&[(&str, &str)], Promise)) {
         let target = Target::draw(format!("leg-{leg}"), true, &mut chance);
         println!("{target:?}");
         target.create(broker.address());
-        let load = Load::start(broker.address(), &target, settings);
+        let load = LibrdkafkaLoad::start(broker.address(), &target, settings);
         for _ in 0..cuts {
             load.wait_for_progress();
             thread::sleep(Duration::from_millis(chance.random_range(0..700)));
@@ -85,7 +85,7 @@ fn power_cut_without_flushes_is_detected_by_the_checker() {
     let mut target = Target::draw("t".into(), false, &mut chance);
     target.configs.push(("flush.ms", "3600000".into()));
     target.create(broker.address());
-    let load = Load::start(broker.address(), &target, PLAIN.0);
+    let load = LibrdkafkaLoad::start(broker.address(), &target, PLAIN.0);
     load.wait_for_progress();
     cut(&disk, &mut broker);
     let (acked, _) = load.finish();
@@ -109,7 +109,7 @@ fn power_cut_loses_only_records_within_flush_ms() {
         let target = Target::draw(format!("t{round}"), false, &mut chance);
         println!("{target:?}");
         target.create(broker.address());
-        let load = Load::start(broker.address(), &target, PLAIN.0);
+        let load = LibrdkafkaLoad::start(broker.address(), &target, PLAIN.0);
         thread::sleep(allowed + Duration::from_millis(chance.random_range(500..2000)));
         let at = Instant::now();
         cut(&disk, &mut broker);

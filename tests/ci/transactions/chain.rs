@@ -16,7 +16,7 @@ use harness::clients::transactions::SETTINGS;
 use harness::clients::transactor::Client;
 use harness::clients::transformer::{FENCED, GAVE_UP, Identity, Stage, Worker};
 use harness::loads::txn_history::End;
-use harness::loads::txn_load::Load;
+use harness::loads::txn_load::ChainLoad;
 use harness::proxy::Proxy;
 use harness::seed::{self, rounds};
 
@@ -77,7 +77,7 @@ struct Chain {
     broker: Broker,
     /// The proxy between the broker and the workers.
     network: Proxy,
-    load: Load,
+    load: ChainLoad,
     /// Two workers for each stage.
     slots: Vec<Slot>,
     /// Frozen workers that were replaced.
@@ -108,7 +108,7 @@ impl Chain {
             partitions: PARTITIONS,
         };
         let stages: Vec<Stage> = (0..STAGES).map(stage).collect();
-        let load = Load::through(&broker, &stages);
+        let load = ChainLoad::through(&broker, &stages);
         let mut slots = Vec::new();
         for (n, stage) in stages.iter().enumerate() {
             for (k, client) in KINDS.into_iter().enumerate() {

@@ -15,7 +15,7 @@ use harness::clients::librdkafka::Admin;
 use harness::clients::transactions::SETTINGS;
 use harness::cluster::loop_disk::LoopDisk;
 use harness::klog_only::KlogOnly;
-use harness::loads::txn_outcomes::{Done, Load, Outcome, assert_whole, visible};
+use harness::loads::txn_outcomes::{Done, Outcome, TransactionLoad, assert_whole, visible};
 use harness::seed::{self, rounds};
 
 const PARTITIONS: i32 = 6;
@@ -24,7 +24,7 @@ const TOPIC: &str = "t";
 fn campaign(broker: &mut Broker, mut strike: impl FnMut(&mut Broker)) {
     Admin::new(broker.address()).create(TOPIC, PARTITIONS, &[("segment.bytes", "1048576")]);
     let mut chance = seed::chance();
-    let load = Load::start(broker.address(), TOPIC, PARTITIONS, &mut chance);
+    let load = TransactionLoad::start(broker.address(), TOPIC, PARTITIONS, &mut chance);
     for _ in 0..rounds(50, 2) {
         load.wait_for_progress();
         thread::sleep(Duration::from_millis(chance.random_range(0..300)));
@@ -62,7 +62,7 @@ fn power_cuts_leave_no_transaction_open() {
     let mut broker = Broker::klog(Some(&disk.path().join("data")), &SETTINGS);
     Admin::new(broker.address()).create(TOPIC, PARTITIONS, &[]);
     let mut chance = seed::chance();
-    let load = Load::start(broker.address(), TOPIC, PARTITIONS, &mut chance);
+    let load = TransactionLoad::start(broker.address(), TOPIC, PARTITIONS, &mut chance);
     for _ in 0..rounds(50, 2) {
         load.wait_for_progress();
         thread::sleep(Duration::from_millis(chance.random_range(0..1500)));

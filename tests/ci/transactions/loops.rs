@@ -10,7 +10,7 @@ use harness::clients::librdkafka_transformer::transform;
 use harness::clients::transactions::{broker, broker_of_version_1};
 use harness::clients::transactor::Client;
 use harness::clients::transformer::{Identity, Stage, Worker};
-use harness::loads::txn_load::Load;
+use harness::loads::txn_load::ChainLoad;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 /// Enough for several transactions of up to 100 records, including an aborted one.
@@ -37,7 +37,7 @@ fn every_client_copies_exactly_once_with_transaction_version_1() {
 fn librdkafka_copies_records_exactly_once() {
     let broker = broker();
     let stage = stage(Client::Librdkafka);
-    let mut load = Load::through(&broker, std::slice::from_ref(&stage));
+    let mut load = ChainLoad::through(&broker, std::slice::from_ref(&stage));
     for enough in [ENOUGH, 2 * ENOUGH] {
         let stop = AtomicBool::new(false);
         thread::scope(|scope| {
@@ -55,7 +55,7 @@ fn librdkafka_copies_records_exactly_once() {
 
 fn a_program_moves_each_record_once(client: Client, broker: &Broker) {
     let stage = stage(client);
-    let mut load = Load::through(broker, std::slice::from_ref(&stage));
+    let mut load = ChainLoad::through(broker, std::slice::from_ref(&stage));
     let transactional_id = format!("x-{client:?}");
     let identity = Identity { client, transactional_id, instance: None };
     let mut worker = Worker::start(identity.clone(), broker.address(), &stage);
@@ -80,7 +80,7 @@ fn stage(client: Client) -> Stage {
     }
 }
 
-fn write_and_read_until(load: &mut Load, enough: usize) {
+fn write_and_read_until(load: &mut ChainLoad, enough: usize) {
     let end = Instant::now() + DEADLINE;
     while load.seen.len() < enough {
         assert!(Instant::now() < end, "only {} of {} came out", load.seen.len(), load.count());
@@ -89,7 +89,7 @@ fn write_and_read_until(load: &mut Load, enough: usize) {
 }
 
 /// Waits until every record came out.
-fn drain(load: &mut Load) {
+fn drain(load: &mut ChainLoad) {
     load.flush();
     let end = Instant::now() + DEADLINE;
     while load.seen.len() < load.count() && Instant::now() < end {

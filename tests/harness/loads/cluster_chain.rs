@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::clients::transactor::Client;
 use crate::clients::transformer::{FENCED, GAVE_UP, Identity, Stage, Worker};
-use crate::loads::txn_load::Load;
+use crate::loads::txn_load::ChainLoad;
 
 const DEADLINE: Duration = Duration::from_secs(120);
 pub const SOURCE: &str = "source";
@@ -72,7 +72,7 @@ fn run(
     stage: &Stage,
     clients: [Client; 2],
 ) {
-    let mut load = Load::new(address, std::slice::from_ref(stage));
+    let mut load = ChainLoad::new(address, std::slice::from_ref(stage));
     let start = |client: Client| {
         let transactional_id = format!("{client:?}");
         Worker::start(Identity { client, transactional_id, instance: None }, address, stage)

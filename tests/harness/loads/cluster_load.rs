@@ -21,7 +21,7 @@ use crate::loads::cluster_chain::{Chain, SOURCE, TARGET};
 use crate::loads::cluster_groups::{GROUPS, GroupLoad};
 use crate::loads::forgotten_batches::{ForgottenBatches, copies, explains, forgotten};
 use crate::loads::java_load::JavaLoad;
-use crate::loads::load::{IDEMPOTENT, Load, Target, read_all, value};
+use crate::loads::load::{IDEMPOTENT, LibrdkafkaLoad, Target, read_all, value};
 use crate::raw::Raw;
 
 pub const PARTITIONS: i32 = 3;
@@ -61,7 +61,7 @@ pub const PROPERTIES: [(&str, &str); 13] = [
 /// Clients of every kind. All producers are idempotent and use acks=all.
 pub struct Clients {
     plain: ClientLoad,
-    rolled: Load,
+    rolled: LibrdkafkaLoad,
     compacted: ClientLoad,
     java: JavaLoad,
     groups: [GroupLoad; 2],
@@ -118,7 +118,7 @@ impl Clients {
         let bootstrap = cluster.bootstrap();
         let clients = Clients {
             plain: ClientLoad::start(&bootstrap, PLAIN, PARTITIONS, None),
-            rolled: Load::start(&bootstrap, &target(ROLLED), IDEMPOTENT.0),
+            rolled: LibrdkafkaLoad::start(&bootstrap, &target(ROLLED), IDEMPOTENT.0),
             compacted: ClientLoad::start(&bootstrap, COMPACTED, PARTITIONS, Some(KEYS)),
             java: JavaLoad::start(&bootstrap, JAVA, PARTITIONS),
             groups: GROUPS.map(|it| GroupLoad::start(&bootstrap, PLAIN, it)),

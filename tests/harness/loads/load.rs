@@ -64,7 +64,7 @@ impl Target {
 }
 
 /// A producer that sends numbered records until it is stopped.
-pub struct Load {
+pub struct LibrdkafkaLoad {
     stop: Arc<AtomicBool>,
     reports: DeliveryReports,
     sender: thread::JoinHandle<()>,
@@ -102,10 +102,10 @@ impl ProducerContext for DeliveryReports {
     }
 }
 
-impl Load {
+impl LibrdkafkaLoad {
     /// Sends about 10,000 records per second, if the queue has room.
-    pub fn start(address: &str, target: &Target, settings: &[(&str, &str)]) -> Load {
-        Load::paced(address, target, settings, Duration::from_millis(5))
+    pub fn start(address: &str, target: &Target, settings: &[(&str, &str)]) -> LibrdkafkaLoad {
+        LibrdkafkaLoad::paced(address, target, settings, Duration::from_millis(5))
     }
 
     /// Sends 50 records, and again after each pause.
@@ -114,7 +114,7 @@ impl Load {
         target: &Target,
         settings: &[(&str, &str)],
         pause: Duration,
-    ) -> Load {
+    ) -> LibrdkafkaLoad {
         let mut config = librdkafka::config(address);
         config.set("linger.ms", "2").set("queue.buffering.max.messages", "5000");
         config.set("reconnect.backoff.ms", "10").set("reconnect.backoff.max.ms", "100");
@@ -128,7 +128,7 @@ impl Load {
         let stop = Arc::new(AtomicBool::new(false));
         let (stopped, target) = (Arc::clone(&stop), target.clone());
         let sender = thread::spawn(move || send_until(&stopped, &producer, &target, pause));
-        Load { stop, reports, sender }
+        LibrdkafkaLoad { stop, reports, sender }
     }
 
     /// The acknowledged records so far, with their times.

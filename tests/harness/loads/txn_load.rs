@@ -21,7 +21,7 @@ const STABLE_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Writes numbered records of many keys to the first stage's source, and reads the committed
 /// records of the last stage's target.
-pub struct Load {
+pub struct ChainLoad {
     stages: Vec<Stage>,
     address: String,
     producer: ThreadedProducer<MustDeliver>,
@@ -31,23 +31,23 @@ pub struct Load {
     pub seen: Vec<Seen>,
 }
 
-impl Load {
+impl ChainLoad {
     /// Creates the topics of all stages.
-    pub fn through(broker: &Broker, stages: &[Stage]) -> Load {
+    pub fn through(broker: &Broker, stages: &[Stage]) -> ChainLoad {
         let partitions = stages[0].partitions;
         let admin = Admin::new(broker.address());
         admin.create(&stages[0].source, partitions, &[]);
         stages.iter().for_each(|stage| admin.create(&stage.target, partitions, &[]));
-        Load::new(broker.address(), stages)
+        ChainLoad::new(broker.address(), stages)
     }
 
-    /// Like [`Load::through`], with topics that exist.
-    pub fn new(address: &str, stages: &[Stage]) -> Load {
+    /// Like [`ChainLoad::through`], with topics that exist.
+    pub fn new(address: &str, stages: &[Stage]) -> ChainLoad {
         let mut settings = config(address);
         settings.set("isolation.level", "read_committed").set("fetch.wait.max.ms", "50");
         settings.set("reconnect.backoff.max.ms", "100");
         let last = &stages[stages.len() - 1].target;
-        Load {
+        ChainLoad {
             producer: librdkafka::producer(address, "none"),
             consumer: librdkafka::consumer(&settings, last, stages[0].partitions),
             address: address.to_owned(),

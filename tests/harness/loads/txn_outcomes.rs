@@ -41,14 +41,19 @@ pub enum Outcome {
 pub type Done = (String, usize, Outcome);
 
 /// Producers that commit and abort until they are stopped.
-pub struct Load {
+pub struct TransactionLoad {
     stop: Arc<AtomicBool>,
     committed: Arc<AtomicUsize>,
     workers: Vec<thread::JoinHandle<Vec<Done>>>,
 }
 
-impl Load {
-    pub fn start(address: &str, topic: &'static str, partitions: i32, chance: &mut StdRng) -> Load {
+impl TransactionLoad {
+    pub fn start(
+        address: &str,
+        topic: &'static str,
+        partitions: i32,
+        chance: &mut StdRng,
+    ) -> TransactionLoad {
         let (stop, committed) = (Arc::<AtomicBool>::default(), Arc::<AtomicUsize>::default());
         let worker = |id: u64| {
             let (stop, committed) = (Arc::clone(&stop), Arc::clone(&committed));
@@ -57,7 +62,7 @@ impl Load {
             thread::spawn(move || worker.work(&stop, &committed))
         };
         let workers = (0..WORKERS).map(worker).collect();
-        Load { stop, committed, workers }
+        TransactionLoad { stop, committed, workers }
     }
 
     pub fn wait_for_progress(&self) {

@@ -26,12 +26,12 @@ struct Shared {
 }
 
 #[derive(Default)]
-pub struct Load {
+pub struct SiteLoad {
     shared: Arc<Shared>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Load {
+impl SiteLoad {
     pub fn start(&mut self) {
         let shared = self.shared.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -91,7 +91,7 @@ impl Shared {
     }
 }
 
-impl Drop for Load {
+impl Drop for SiteLoad {
     fn drop(&mut self) {
         self.shared.has_ended.store(true, Ordering::Relaxed);
         self.thread.take().map(JoinHandle::join);

@@ -9,7 +9,7 @@ use std::process::Command;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use super::load::{self, Load};
+use super::load::{self, SiteLoad};
 use crate::checkout;
 use crate::nodes::Nodes;
 use crate::peers::{java, kafka_tool};
@@ -38,7 +38,7 @@ pub enum Kind {
 }
 
 pub struct Site {
-    load: Load,
+    load: SiteLoad,
     nodes: Nodes,
     pub kind: Kind,
     pub random: StdRng,
@@ -98,7 +98,8 @@ impl Site {
 
     fn found(program: PathBuf, kind: Kind, seed: u64, is_tiered: bool) -> Site {
         println!("{kind:?}, KLOG_SEED={seed}");
-        let (load, nodes, random) = (Load::default(), Nodes::new(), StdRng::seed_from_u64(seed));
+        let (load, nodes, random) =
+            (SiteLoad::default(), Nodes::new(), StdRng::seed_from_u64(seed));
         let (first, has_lost_majority, cluster_id) = (1, false, String::new());
         let mut site = Site {
             load,

@@ -124,7 +124,7 @@ impl Load {
             Load::Id => Produced::start(&address, "idempotent", IDEMPOTENT, true),
             Load::Tx => {
                 let mut random = StdRng::from_rng(&mut scene.random);
-                Box::new(txn_outcomes::Load::start(
+                Box::new(txn_outcomes::TransactionLoad::start(
                     &address,
                     "transactions",
                     PARTITIONS,
@@ -153,7 +153,7 @@ impl Load {
 struct Produced {
     target: Target,
     promise: Promise,
-    load: load::Load,
+    load: load::LibrdkafkaLoad,
     reader: Option<Reader>,
 }
 
@@ -167,7 +167,7 @@ impl Produced {
         // A client that is cut off tries another broker soon.
         let settings = [settings, &[("socket.timeout.ms", "5000")]].concat();
         let target = target(topic);
-        let load = load::Load::paced(address, &target, &settings, PAUSE);
+        let load = load::LibrdkafkaLoad::paced(address, &target, &settings, PAUSE);
         let reader = is_safe.then(|| Reader::start(address, topic));
         Box::new(Produced { target, promise, load, reader })
     }
@@ -225,13 +225,13 @@ impl Running for Grouped {
     }
 }
 
-impl Running for txn_outcomes::Load {
+impl Running for txn_outcomes::TransactionLoad {
     fn wait_for_progress(&mut self) {
-        txn_outcomes::Load::wait_for_progress(self);
+        txn_outcomes::TransactionLoad::wait_for_progress(self);
     }
 
     fn finish(self: Box<Self>, cluster: &mut KafkaCluster) {
-        let done = txn_outcomes::Load::finish(*self);
+        let done = txn_outcomes::TransactionLoad::finish(*self);
         assert_whole(&done, &visible(&cluster.bootstrap(), "transactions", PARTITIONS));
     }
 }

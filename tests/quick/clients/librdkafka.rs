@@ -41,11 +41,11 @@ fn consume(bootstrap: &str, properties: &[&str]) -> Vec<RecordLocation> {
 }
 
 /// An idempotent producer that runs until it is stopped.
-struct Load(Running);
+struct PythonLoad(Running);
 
-impl Load {
-    fn start(bootstrap: &str, properties: &[&str]) -> Load {
-        let load = Load(Running::start(&mut client("produce", bootstrap, properties), b""));
+impl PythonLoad {
+    fn start(bootstrap: &str, properties: &[&str]) -> PythonLoad {
+        let load = PythonLoad(Running::start(&mut client("produce", bootstrap, properties), b""));
         load.wait_for_progress();
         load
     }
@@ -69,7 +69,7 @@ fn broker_with_topic(settings: &[(&str, &str)]) -> Broker {
 #[test]
 fn records_are_read_where_they_were_acknowledged() {
     let broker = broker_with_topic(&[]);
-    let acked = Load::start(broker.address(), &["compression.type=zstd"]).finish();
+    let acked = PythonLoad::start(broker.address(), &["compression.type=zstd"]).finish();
     let found = consume(broker.address(), &["check.crcs=true"]);
     assert_none(&check(Promise::Once, &acked, &found));
     assert_eq!(numbers(&found), numbers(&acked));
@@ -79,7 +79,7 @@ fn records_are_read_where_they_were_acknowledged() {
 #[test]
 fn killed_broker_neither_loses_nor_repeats_a_record() {
     let mut broker = broker_with_topic(&[]);
-    let load = Load::start(broker.address(), &[]);
+    let load = PythonLoad::start(broker.address(), &[]);
     for _ in 0..2 {
         broker.kill();
         broker.restart();
@@ -96,7 +96,7 @@ fn three_nodes_keep_every_record_when_a_leader_dies() {
     let mut create = checkout::klog();
     create.args(["topics", "create", TOPIC, "-p", "3", "-r", "3", "-b", &bootstrap]);
     run(&mut create, b"", PATIENCE).output();
-    let load = Load::start(&bootstrap, &[]);
+    let load = PythonLoad::start(&bootstrap, &[]);
     let leader = cluster.leader_in_sync(TOPIC);
     cluster.kill(leader);
     load.wait_for_progress();
@@ -134,12 +134,12 @@ fn members_share_and_resume(properties: &[&str]) {
         member.lines().last().is_some_and(|line| line.split(' ').skip(1).count() == 2)
     };
     until("each member has two partitions", || members.iter().all(has_half).then_some(()));
-    let acked = Load::start(broker.address(), &[]).finish();
+    let acked = PythonLoad::start(broker.address(), &[]).finish();
     assert_eq!(numbers(&read_by(&members, acked.len())), numbers(&acked));
     for member in members {
         assert!(!records(&member.stop(PATIENCE).text()).is_empty(), "a member has read nothing");
     }
-    let later = Load::start(broker.address(), &[]).finish();
+    let later = PythonLoad::start(broker.address(), &[]).finish();
     let read = read_by(&[member()], later.len());
     assert_none(&check(Promise::Once, &later, &read));
 }
@@ -181,7 +181,7 @@ fn login_over_tls_needs_the_right_password() {
         [&how[..], &["sasl.username=alice", password]].concat()
     };
     let right = login("sasl.password=right");
-    let acked = Load::start(&secured, &right).finish();
+    let acked = PythonLoad::start(&secured, &right).finish();
     assert_none(&check(Promise::Once, &acked, &consume(&secured, &right)));
 
     let mut wrong = client("produce", &secured, &login("sasl.password=wrong"));
