@@ -1,6 +1,6 @@
 //! Commits and reads offsets of topic `t` with raw requests.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog::wire::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -10,6 +10,7 @@ use klog::wire::offset_fetch::{
 };
 
 use crate::raw::Raw;
+use crate::wait::within;
 
 /// Error codes of a coordinator that is loading, unknown or not yet elected.
 const NOT_YET: [i16; 3] = [14, 15, 16];
@@ -17,15 +18,10 @@ const DEADLINE: Duration = Duration::from_secs(60);
 
 /// Repeats a request until the coordinator is ready.
 pub fn until_ready<T>(mut ask: impl FnMut() -> (i16, T)) -> (i16, T) {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    within(DEADLINE).until("the coordinator is ready", || {
         let (code, answer) = ask();
-        if !NOT_YET.contains(&code) {
-            return (code, answer);
-        }
-        assert!(Instant::now() < end, "the coordinator is not ready: {code}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+        if NOT_YET.contains(&code) { Err(code) } else { Ok((code, answer)) }
+    })
 }
 
 /// A commit for partition 0. The default has no member, and offset 0.

@@ -7,6 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::signal::{self, Signal};
+use crate::wait::{ensure, within};
 
 /// The output of a finished child.
 #[derive(Debug)]
@@ -62,11 +63,9 @@ impl Running {
 
     /// Waits until the child has printed `lines` lines.
     pub fn wait_for_lines(&self, lines: usize, deadline: Duration) {
-        let end = Instant::now() + deadline;
-        while self.stdout.lines() < lines {
-            assert!(Instant::now() < end, "{} printed {} lines", self.name, self.stdout.lines());
-            thread::sleep(Duration::from_millis(5));
-        }
+        let has_printed = || ensure(self.stdout.lines() >= lines, self.stdout.lines());
+        let what = format!("{} prints {lines} lines", self.name);
+        within(deadline).every(Duration::from_millis(5)).until(&what, has_printed);
     }
 
     /// The complete lines that the child has printed so far.

@@ -1,7 +1,6 @@
 //! Invalid batches: each gets an error with a message, and appends nothing.
 
 use std::thread;
-use std::time::{Duration, Instant};
 
 use klog::record::{BatchOptions, Codec};
 use klog::wire::produce::ProduceRequest;
@@ -10,6 +9,7 @@ use super::{MIB, assert_memory_below};
 use harness::broker::Broker;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{PRODUCE, Raw, batch, batch_at, batch_of, produce_request};
+use harness::wait::until;
 
 const CORRUPT_MESSAGE: i16 = 2;
 const MESSAGE_TOO_LARGE: i16 = 10;
@@ -235,12 +235,8 @@ fn old_timestamp_does_not_expire_newer_records() {
     }
     assert_eq!(raw.produce("old", &old).error_code, 0);
     // Retention has run once the expired record is deleted; a second one shows that it ran again.
-    let end = Instant::now() + harness::wait::PATIENCE;
     for start in 1..=2 {
-        while raw.list("old", -2, -1).offset < start {
-            assert!(Instant::now() < end, "retention does not come");
-            thread::sleep(Duration::from_millis(10));
-        }
+        until("retention deletes a segment", || raw.list("old", -2, -1).offset >= start);
         assert_eq!(raw.produce("old", &old).error_code, 0);
     }
     assert_eq!((raw.list("mixed", -2, -1).offset, raw.latest("mixed")), (0, 3));

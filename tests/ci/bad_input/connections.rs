@@ -10,6 +10,7 @@ use super::{FIRST, MIB, assert_logged, assert_memory_below, assert_still_serves}
 use harness::broker::Broker;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch};
+use harness::wait::within;
 
 fn long() -> bool {
     std::env::var_os("KLOG_LONG").is_some()
@@ -36,10 +37,9 @@ fn idle_connections_leave_descriptors_for_the_log() {
 
 /// Waits until the broker has noticed that connections are closed, and accepts new ones.
 fn wait_until_serving(broker: &Broker) {
-    let end = std::time::Instant::now() + Duration::from_secs(10);
-    while Raw::connect(broker.address()).is_closed_within(Duration::from_millis(100)) {
-        assert!(std::time::Instant::now() < end, "the broker accepts no connection");
-    }
+    within(Duration::from_secs(10)).until("the broker accepts a connection", || {
+        !Raw::connect(broker.address()).is_closed_within(Duration::from_millis(100))
+    });
     assert_still_serves(broker);
 }
 

@@ -1,7 +1,5 @@
 //! Groups and members that no client should create.
 
-use std::time::{Duration, Instant};
-
 use klog::wire::consumer_group_describe::ConsumerGroupDescribeRequest;
 use klog::wire::consumer_group_heartbeat::ConsumerGroupHeartbeatRequest;
 use klog::wire::delete_groups::DeleteGroupsRequest;
@@ -14,24 +12,19 @@ use super::{FIRST, MIB, assert_memory_below, assert_still_serves};
 use harness::broker::Broker;
 use harness::offsets::Commit;
 use harness::raw::Raw;
-
-const DEADLINE: Duration = harness::wait::PATIENCE;
+use harness::wait::until;
 
 /// A connection to a broker whose group coordinator is ready.
 fn coordinator(broker: &Broker) -> Raw {
     let mut raw = Raw::connect(broker.address());
     raw.make_topic("t");
-    let end = Instant::now() + DEADLINE;
-    loop {
-        let find =
-            FindCoordinatorRequest { coordinator_keys: vec!["g".into()], ..Default::default() };
-        let found = raw.call(4, &find).coordinators[0].error_code == 0;
-        if found && beat(&mut raw, "warm", "m", 0).error_code == 0 {
-            beat(&mut raw, "warm", "m", -1);
-            return raw;
-        }
-        assert!(Instant::now() < end, "no coordinator");
-    }
+    let find = FindCoordinatorRequest { coordinator_keys: vec!["g".into()], ..Default::default() };
+    until("the coordinator is ready", || {
+        raw.call(4, &find).coordinators[0].error_code == 0
+            && beat(&mut raw, "warm", "m", 0).error_code == 0
+    });
+    beat(&mut raw, "warm", "m", -1);
+    raw
 }
 
 fn joining(group: &str, member: &str, epoch: i32) -> ConsumerGroupHeartbeatRequest {
@@ -196,8 +189,7 @@ fn ten_thousand_short_lived_groups_leave_no_memory() {
             }
         }
     });
-    let end = Instant::now() + DEADLINE;
-    while !raw.call(5, &ListGroupsRequest::default()).groups.is_empty() {
-        assert!(Instant::now() < end, "groups without members and offsets are still there");
-    }
+    until("groups without members and offsets are removed", || {
+        raw.call(5, &ListGroupsRequest::default()).groups.is_empty()
+    });
 }

@@ -12,6 +12,8 @@ use tokio::time::Instant;
 
 use super::two_brokers;
 
+use harness::wait::within;
+
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A client in a rack.
@@ -45,13 +47,12 @@ async fn consumer_reads_from_the_replica_in_its_rack() {
     let admin = Admin::new(&client);
     // Broker 1 leads, broker 2 is near.
     let new = NewTopic { assignments: vec![vec![1, 2]], ..NewTopic::new(topic.clone()) };
-    let give_up_at = Instant::now() + PATIENCE;
-    while let Err(cause) =
-        &admin.create_topics(std::slice::from_ref(&new), false).await.unwrap()[0].1
-    {
-        assert!(Instant::now() < give_up_at, "{cause}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+    let create =
+        async || admin.create_topics(std::slice::from_ref(&new), false).await.unwrap().remove(0).1;
+    within(PATIENCE)
+        .every(Duration::from_millis(200))
+        .until_async("the topic is created", create)
+        .await;
     let producer = Producer::new(&client, ProducerConfig::default());
     let send = async |from: i32| {
         for n in from..from + 10 {

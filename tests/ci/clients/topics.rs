@@ -12,6 +12,7 @@ use harness::loads::load::{LibrdkafkaLoad, PLAIN, Target, read_all};
 use harness::peers::{fetched, kafka_tool};
 use harness::process::Running;
 use harness::records::{Record, from_lines, one_of_each};
+use harness::wait::until;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 
@@ -112,10 +113,9 @@ fn recreated_topic_begins_at_zero_also_after_kill_9() {
     let big = vec![one_of_each(0).swap_remove(8); 4];
     librdkafka::produce(broker.address(), "t", "none", &big);
     let consumer = librdkafka::consumer(&librdkafka::config(broker.address()), "t", 1);
-    let end = Instant::now() + DEADLINE;
-    while consumer.fetch_watermarks("t", 0, DEADLINE).expect("answered").0 == 0 {
-        assert!(Instant::now() < end, "retention did not move the start");
-    }
+    until("retention moves the start", || {
+        consumer.fetch_watermarks("t", 0, DEADLINE).expect("answered").0 != 0
+    });
     // A clean stop writes checkpoints.
     broker.stop();
     broker.restart();

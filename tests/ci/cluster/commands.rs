@@ -1,8 +1,7 @@
 //! `klog cluster` on clusters of klog and Apache Kafka. Kafka's own tools agree with it, and each sees the
 //! changes of the other.
 
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 
@@ -13,6 +12,7 @@ use harness::loads::client_load::ClientLoad;
 use harness::loads::load::{Target, read_all};
 use harness::peers::kafka_tool;
 use harness::process::{Finished, run};
+use harness::wait::{ensure, until, within};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 const PROPERTIES: [(&str, &str); 3] = [
@@ -40,15 +40,14 @@ fn json(cluster: &KafkaCluster, line: &str) -> Vec<Value> {
 /// Repeats `klog cluster` until it succeeds or fails as `healthy` says. Returns its JSON lines, and its
 /// message.
 fn until_status(cluster: &KafkaCluster, healthy: bool) -> (Vec<Value>, String) {
-    let end = Instant::now() + DEADLINE;
-    loop {
-        let shown = klog(cluster, "cluster --format json");
-        if shown.ok == healthy {
-            return (parsed(&String::from_utf8_lossy(&shown.stdout)), shown.stderr);
-        }
-        assert!(Instant::now() < end, "the cluster is still {}: {}", !healthy, shown.stderr);
-        thread::sleep(Duration::from_millis(200));
-    }
+    within(DEADLINE).every(Duration::from_millis(200)).until(
+        &format!("the cluster's health is {healthy}"),
+        || {
+            let shown = klog(cluster, "cluster --format json");
+            ensure(shown.ok == healthy, shown.stderr.clone())
+                .map(|()| (parsed(&String::from_utf8_lossy(&shown.stdout)), shown.stderr))
+        },
+    )
 }
 
 fn of_kind<'a>(lines: &'a [Value], kind: &str) -> Vec<&'a Value> {
@@ -86,15 +85,11 @@ fn stopped_broker_is_reported(controller: Program) {
     assert_eq!(node(&lines, 101)["role"], "controller");
 
     cluster.brokers[2].kill();
-    let end = Instant::now() + DEADLINE;
-    let (lines, message) = loop {
+    // First the broker does not answer. Then the controller notices.
+    let (lines, message) = until("the broker is fenced", || {
         let (lines, message) = until_status(&cluster, false);
-        // First the broker does not answer. Then the controller notices.
-        if node(&lines, 3)["state"] == "fenced" {
-            break (lines, message);
-        }
-        assert!(Instant::now() < end, "{message}");
-    };
+        if node(&lines, 3)["state"] == "fenced" { Ok((lines, message)) } else { Err(message) }
+    });
     assert!(message.contains("node 3 is fenced"), "{message}");
     let lacking = of_kind(&lines, "partition");
     assert_eq!(of_kind(&lines, "cluster")[0]["under_replicated"], lacking.len());
@@ -175,11 +170,7 @@ fn move_is_cancelled() {
     let mut slow =
         slow.env("KLOG_BOOTSTRAP_SERVERS", cluster.bootstrap()).spawn().expect("it runs");
     let moving = || json(&cluster, "cluster")[0]["moving"] == 1;
-    let end = Instant::now() + DEADLINE;
-    while !moving() {
-        assert!(Instant::now() < end, "the move does not start");
-        thread::sleep(Duration::from_millis(100));
-    }
+    until("the move starts", moving);
     assert_eq!(json(&cluster, "cluster move t --cancel")[0]["change"], "cancel");
     assert!(!slow.wait().expect("it ends").success(), "it reports that the partition did not move");
     assert_eq!(replicas(&cluster, "t"), [[1]]);

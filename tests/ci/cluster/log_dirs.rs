@@ -2,8 +2,6 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use klog::base::TopicName;
 use klog::client::{Admin, Client, NewTopic};
@@ -16,11 +14,11 @@ use harness::loads::client_load::ClientLoad;
 use harness::loads::load::{Target, read_all};
 use harness::peers::kafka_tool;
 use harness::raw::Raw;
+use harness::wait::until;
 
 const REASSIGN: &str = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
 const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
 const LOG_DIRS: &str = "org.apache.kafka.tools.LogDirsCommand";
-const DEADLINE: Duration = harness::wait::PATIENCE;
 const PROPERTIES: [(&str, &str); 4] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "500"),
@@ -49,14 +47,6 @@ fn create(cluster: &KafkaCluster, name: &str, partitions: i32, replicas: i16) {
 /// The names of the node's log directories that have this folder.
 fn dirs_with(node: &KafkaNode, folder: &str) -> Vec<&'static str> {
     DIRS.into_iter().filter(|dir| node.log_dir(dir).join(folder).is_dir()).collect()
-}
-
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + DEADLINE;
-    while !holds() {
-        assert!(Instant::now() < end, "not within {DEADLINE:?}: {what}");
-        thread::sleep(Duration::from_millis(100));
-    }
 }
 
 /// Runs `kafka-reassign-partitions` until it reports that partition 0 has these replicas, in these

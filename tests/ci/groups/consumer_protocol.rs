@@ -20,6 +20,7 @@ use harness::clients::librdkafka::{Admin, next_despite_errors};
 use harness::dump::dump_offsets;
 use harness::kcat::kcat;
 use harness::raw::Raw;
+use harness::wait::{ensure, until};
 
 /// A broker with short heartbeats and sessions.
 fn lively() -> Broker {
@@ -57,14 +58,11 @@ fn old_member(broker: &Broker, group: &str, topic: &str) -> BaseConsumer {
 
 /// A group's type and state in ListGroups.
 fn listed(broker: &Broker, group: &str) -> (String, String) {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    let found = until(&format!("{group} is listed"), || {
         let answer = Raw::connect(broker.address()).call(5, &ListGroupsRequest::default());
-        if let Some(found) = answer.groups.into_iter().find(|one| one.group_id == group) {
-            return (found.group_type.to_string(), found.group_state.to_string());
-        }
-        assert!(Instant::now() < end, "{group} is not listed");
-    }
+        answer.groups.into_iter().find(|one| one.group_id == group)
+    });
+    (found.group_type.to_string(), found.group_state.to_string())
 }
 
 #[test]
@@ -236,19 +234,16 @@ fn described(broker: &Broker, group: &str) -> (i32, BTreeMap<String, (i32, usize
         group_ids: vec![group.to_owned().into()],
         ..Default::default()
     };
-    let end = Instant::now() + DEADLINE;
-    loop {
+    let answer = until(&format!("{group} is described"), || {
         let answer = Raw::connect(broker.address()).call(1, &request).groups.remove(0);
-        let members = answer.members.into_iter().map(|member| {
-            let topics = member.assignment.topic_partitions;
-            let count = topics.iter().map(|topic| topic.partitions.len()).sum();
-            (member.member_id.to_string(), (member.member_epoch, count))
-        });
-        if answer.error_code == 0 {
-            return (answer.group_epoch, members.collect());
-        }
-        assert!(Instant::now() < end, "{group} is not described: {}", answer.error_code);
-    }
+        ensure(answer.error_code == 0, answer.error_code).map(|()| answer)
+    });
+    let members = answer.members.into_iter().map(|member| {
+        let topics = member.assignment.topic_partitions;
+        let count = topics.iter().map(|topic| topic.partitions.len()).sum();
+        (member.member_id.to_string(), (member.member_epoch, count))
+    });
+    (answer.group_epoch, members.collect())
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Groups and transactional ids: their partitions, and the commits that are accepted.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytestring::ByteString;
 use klog::base::TopicId;
@@ -30,13 +30,13 @@ use harness::broker::Broker;
 use harness::clients::librdkafka::Admin;
 use harness::offsets::{Commit, until_ready};
 use harness::raw::Raw;
+use harness::wait::{until, within};
 
 const UNKNOWN_TOPIC_OR_PARTITION: i16 = 3;
 const ILLEGAL_GENERATION: i16 = 22;
 const UNKNOWN_MEMBER_ID: i16 = 25;
 const CONCURRENT_TRANSACTIONS: i16 = 51;
 const GROUP_ID_NOT_FOUND: i16 = 69;
-const DEADLINE: Duration = harness::wait::PATIENCE;
 
 /// Connects to a broker with topic `t` and coordinators for groups and transactions.
 fn connect(broker: &Broker) -> Raw {
@@ -154,10 +154,9 @@ impl Producer {
             group_id: group.into(),
             ..Default::default()
         };
-        let end = Instant::now() + DEADLINE;
-        while raw.call(3, &add).error_code == CONCURRENT_TRANSACTIONS {
-            assert!(Instant::now() < end, "the last transaction does not end");
-        }
+        until("the last transaction ends", || {
+            raw.call(3, &add).error_code != CONCURRENT_TRANSACTIONS
+        });
         let partition = TxnOffsetCommitRequestPartition {
             committed_offset: 7,
             committed_metadata: Some("".into()),
@@ -240,10 +239,7 @@ fn offset_of_an_unknown_partition_cannot_be_deleted() {
 /// Deletes and recreates topic `t`.
 fn recreate(broker: &Broker, raw: &mut Raw, old: TopicId) {
     Admin::new(broker.address()).delete("t");
-    let end = Instant::now() + DEADLINE;
-    while raw.make_topic("t") == old {
-        assert!(Instant::now() < end, "the topic is still there");
-    }
+    until("the topic is replaced", || raw.make_topic("t") != old);
 }
 
 #[test]
@@ -257,10 +253,7 @@ fn offsets_of_groups_are_deleted_with_the_topic() {
     recreate(&broker, &mut raw, old);
     producer.end(&mut raw);
     for group in ["g", "pending"] {
-        let end = Instant::now() + DEADLINE;
-        while committed(&mut raw, group) != -1 {
-            assert!(Instant::now() < end, "{group} has an offset of the topic that is gone");
-        }
+        until(&format!("{group} loses its offset"), || committed(&mut raw, group) == -1);
     }
     broker.kill();
     broker.restart();
@@ -357,19 +350,13 @@ fn consumer_group_follows_its_own_configs() {
     };
     assert_eq!(join("usual"), (0, 5_000));
     // Kafka's coordinator learns of a config a moment later.
-    let end = Instant::now() + DEADLINE;
-    while join("short") != (0, 300) {
-        assert!(Instant::now() < end, "the group is told the broker's interval");
-    }
-    let silent_since = Instant::now();
+    until("the group gets its own interval", || join("short") == (0, 300));
     let mut state = |group: &str| {
         let listed = raw.call(5, &ListGroupsRequest::default()).groups;
         let found = listed.into_iter().find(|listed| listed.group_id == group);
         found.map(|group| group.group_state.to_string())
     };
-    while state("short").is_some_and(|state| state != "Empty") {
-        assert!(silent_since.elapsed() < Duration::from_secs(40), "its session does not end");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    within(Duration::from_secs(40))
+        .until("the short session ends", || state("short").is_none_or(|state| state == "Empty"));
     assert_ne!(state("usual").as_deref(), Some("Empty"), "it has the broker's session timeout");
 }

@@ -1,11 +1,10 @@
 //! Apache Kafka's command-line tools with default settings (so the producer is idempotent).
 
-use std::time::Instant;
-
 use harness::broker::Broker;
 use harness::dump::dump;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::peers::kafka_tool;
+use harness::wait::{ensure, until};
 
 const TOPICS: &str = "org.apache.kafka.tools.TopicCommand";
 const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
@@ -33,14 +32,10 @@ fn refused(broker: &Broker, main: &str, arguments: &str) -> String {
 /// Waits until the tool lists exactly these topics. Kafka's broker learns of a change a moment
 /// after its controller.
 fn until_listed(broker: &Broker, wanted: &[&str]) {
-    let end = Instant::now() + harness::wait::PATIENCE;
-    loop {
+    until(&format!("{wanted:?} are listed"), || {
         let listed = tool(broker, TOPICS, "--list", "");
-        if listed.split_whitespace().eq(wanted.iter().copied()) {
-            return;
-        }
-        assert!(Instant::now() < end, "{listed} is listed, not {wanted:?}");
-    }
+        ensure(listed.split_whitespace().eq(wanted.iter().copied()), listed)
+    });
 }
 
 #[test]

@@ -3,7 +3,6 @@
 
 use std::fs;
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
 
 use klog::wire::describe_cluster::DescribeClusterRequest;
 use klog::wire::find_coordinator::FindCoordinatorRequest;
@@ -15,6 +14,7 @@ use harness::node_process::NodeProcess;
 use harness::peers;
 use harness::ports::free_address;
 use harness::raw::Raw;
+use harness::wait::{ensure, until};
 
 const LISTENER_NOT_FOUND: i16 = 72;
 
@@ -86,24 +86,19 @@ fn addresses_for(address: &str) -> Vec<String> {
     let cluster = raw.call(1, &DescribeClusterRequest::default());
     named.extend(cluster.brokers.iter().map(|broker| format!("{}:{}", broker.host, broker.port)));
     for version in [2, 4] {
-        let end = Instant::now() + harness::wait::PATIENCE;
         let (key, coordinator_keys) = match version {
             2 => ("group".into(), vec![]),
             _ => ("".into(), vec!["group".into()]),
         };
         let find = FindCoordinatorRequest { key, coordinator_keys, ..Default::default() };
-        named.push(loop {
+        named.push(until("a coordinator is found", || {
             let found = raw.call(version, &find);
             let (code, host, port) = match found.coordinators.first() {
                 Some(first) => (first.error_code, &first.host, first.port),
                 None => (found.error_code, &found.host, found.port),
             };
-            if code == 0 {
-                break format!("{host}:{port}");
-            }
-            assert!(Instant::now() < end, "no coordinator: {found:?}");
-            std::thread::sleep(Duration::from_millis(50));
-        });
+            ensure(code == 0, code).map(|()| format!("{host}:{port}"))
+        }));
     }
     named
 }
@@ -139,11 +134,9 @@ fn listener_at_all_addresses_accepts_both_families() {
     for host in &hosts[..if has_ipv6 { 2 } else { 1 }] {
         for port in [&a, &b] {
             // Kafka opens one listener after the other.
-            let end = Instant::now() + harness::wait::PATIENCE;
-            while TcpStream::connect(format!("{host}:{port}")).is_err() {
-                assert!(Instant::now() < end, "nobody listens at {host}:{port}");
-                std::thread::sleep(Duration::from_millis(20));
-            }
+            until(&format!("{host}:{port} is open"), || {
+                TcpStream::connect(format!("{host}:{port}"))
+            });
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::thread;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klog::record::{BatchBuilder, BatchOptions};
 use klog::wire::delete_records::{
@@ -13,8 +13,8 @@ use harness::broker::Broker;
 use harness::clients::librdkafka::{Admin, read_to_end};
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch_at};
+use harness::wait::{ensure, until};
 
-const DEADLINE: Duration = harness::wait::PATIENCE;
 const EARLIEST: i64 = -2;
 /// Frequent retention and compaction. The cleaners handle compacted topics.
 const EAGER: [(&str, &str); 3] = [
@@ -67,11 +67,10 @@ impl Fixture {
     }
 
     fn until_start(&mut self, topic: &str, offset: i64) {
-        let end = Instant::now() + DEADLINE;
-        while self.start(topic) != offset {
-            assert!(Instant::now() < end, "{topic} starts at {}", self.start(topic));
-            thread::sleep(Duration::from_millis(20));
-        }
+        until(&format!("{topic} starts at {offset}"), || {
+            let start = self.start(topic);
+            ensure(start == offset, start)
+        });
     }
 
     /// Waits until retention has passed all topics twice, by emptying another topic twice.
@@ -104,17 +103,12 @@ fn compacted_segment_rolls_after_max_compaction_lag() {
     {
         at.append_keyed(now - age, value);
     }
-    let end = Instant::now() + DEADLINE;
-    loop {
+    until("the topic is compacted", || {
         let records = read_to_end(at.broker.address(), "t", 1);
         let values: Vec<_> = records.into_iter().flat_map(|record| record.value).collect();
         // The last record of the sealed segments, and the active segment.
-        if values == [b"e", b"f"] {
-            break;
-        }
-        assert!(Instant::now() < end, "{values:?} are left");
-        thread::sleep(Duration::from_millis(50));
-    }
+        ensure(values == [b"e", b"f"], values)
+    });
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! Configs of topics, groups and running brokers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::thread;
-use std::time::{Duration, Instant};
 
 use klog::base::ErrorCode;
 use klog::record::{BatchBuilder, BatchOptions, Codec};
@@ -17,6 +15,7 @@ use klog::wire::list_config_resources::ListConfigResourcesRequest;
 
 use harness::broker::Broker;
 use harness::raw::{Raw, batch, batch_of};
+use harness::wait::{ensure, until};
 
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
@@ -102,16 +101,10 @@ fn describe(
 
 /// Waits until a config has this value. Kafka's broker learns of a change after its controller.
 fn wait_for(raw: &mut Raw, resource: (i8, &str), name: &str, value: &str) {
-    let end = Instant::now() + harness::wait::PATIENCE;
-    loop {
-        let configs = describe(raw, resource);
-        let found = configs.get(name).and_then(|config| config.value.as_deref());
-        if found == Some(value) {
-            return;
-        }
-        assert!(Instant::now() < end, "{name} is {found:?}, not {value:?}");
-        thread::sleep(Duration::from_millis(20));
-    }
+    until(&format!("{name} is {value:?}"), || {
+        let found = describe(raw, resource).get(name).and_then(|config| config.value.clone());
+        ensure(found.as_deref() == Some(value), found)
+    });
 }
 
 /// Sets values on a resource and checks the verdicts.
@@ -250,11 +243,7 @@ fn cleaner_backoff_changes_at_run_time() {
     assert!(segments() > 4_000_000, "it was compacted before it was asked for");
     let cleaners = [("log.cleaner.backoff.ms", "50"), ("log.cleaner.threads", "2")];
     assert_eq!(set(&mut raw, (BROKER, ALL), &cleaners), ErrorCode::None);
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while segments() > 2_000_000 {
-        assert!(Instant::now() < end, "{} bytes are left", segments());
-        thread::sleep(Duration::from_millis(50));
-    }
+    until("the segments shrink", || ensure(segments() <= 2_000_000, segments()));
 }
 
 #[test]
@@ -267,11 +256,7 @@ fn topic_without_a_cleanup_policy_keeps_old_records() {
         // From the year 2023.
         assert_eq!(raw.produce(topic, &batch(&[b"a"])).error_code, 0);
     }
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while raw.list("deleted", -2, -1).offset == 0 {
-        assert!(Instant::now() < end, "retention deleted nothing");
-        thread::sleep(Duration::from_millis(50));
-    }
+    until("retention deletes records", || raw.list("deleted", -2, -1).offset != 0);
     assert_eq!(raw.list("kept", -2, -1).offset, 0);
 }
 
@@ -395,11 +380,7 @@ fn message_size_and_connection_limits_change_at_run_time() {
     let limits = [("message.max.bytes", "10000"), ("max.connections.per.ip", "15")];
     assert_eq!(set(&mut raw, (BROKER, ALL), &limits), ErrorCode::None);
     wait_for(&mut raw, (TOPIC, "t"), "max.message.bytes", "10000");
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while raw.produce("t", &large).error_code == too_large {
-        assert!(Instant::now() < end, "the old limit is in effect");
-        thread::sleep(Duration::from_millis(20));
-    }
+    until("the new limit applies", || raw.produce("t", &large).error_code != too_large);
     let mut more: Vec<Raw> = (0..15).map(|_| Raw::connect(broker.address())).collect();
     assert!(more.pop().expect("there are some").is_closed());
 }

@@ -1,8 +1,5 @@
 //! Creation and deletion of topics, and feature levels.
 
-use std::thread;
-use std::time::{Duration, Instant};
-
 use klog::wire::api_versions::ApiVersionsRequest;
 use klog::wire::create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic};
 use klog::wire::create_topics::{
@@ -12,6 +9,7 @@ use klog::wire::delete_topics::{DeleteTopicState, DeleteTopicsRequest};
 
 use harness::broker::Broker;
 use harness::raw::Raw;
+use harness::wait::until;
 
 const UNKNOWN_TOPIC_OR_PARTITION: i16 = 3;
 const INVALID_TOPIC: i16 = 17;
@@ -132,11 +130,7 @@ fn topics_get_more_partitions_independently() {
     let codes: Vec<i16> = codes.iter().map(|result| result.error_code).collect();
     assert_eq!(codes, [0, INVALID_PARTITIONS, UNKNOWN_TOPIC_OR_PARTITION]);
     // Kafka responds before its brokers know of the change.
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while raw.describe("a").partitions.len() < 4 {
-        assert!(Instant::now() < end, "the new partitions do not come");
-        thread::sleep(Duration::from_millis(20));
-    }
+    until("the new partitions are known", || raw.describe("a").partitions.len() >= 4);
 }
 
 /// Kafka does not protect internal topics; `klog topics delete` asks before it sends the request.

@@ -1,9 +1,8 @@
 //! Apache Kafka's `kafka-acls`.
 
-use std::time::Instant;
-
 use harness::broker::Broker;
 use harness::peers::kafka_tool;
+use harness::wait::until;
 
 const ACLS: &str = "org.apache.kafka.tools.AclCommand";
 const SETTINGS: [(&str, &str); 2] = [
@@ -20,14 +19,10 @@ fn acls(broker: &Broker, arguments: &str) -> String {
 /// Waits until the tool lists so many ACLs. Kafka's broker learns of a change a moment after its
 /// controller.
 fn until_listed(broker: &Broker, arguments: &str, count: usize) -> String {
-    let end = Instant::now() + harness::wait::PATIENCE;
-    loop {
+    until(&format!("{count} ACLs are listed"), || {
         let listed = acls(broker, &format!("--list {arguments}"));
-        if listed.matches("operation=").count() == count {
-            return listed;
-        }
-        assert!(Instant::now() < end, "not {count} ACLs:\n{listed}");
-    }
+        if listed.matches("operation=").count() == count { Ok(listed) } else { Err(listed) }
+    })
 }
 
 #[test]

@@ -1,11 +1,8 @@
 //! Quotas, managed by Apache Kafka's `kafka-configs` and by `klog quotas`.
 
-use std::time::{Duration, Instant};
-
 use harness::broker::Broker;
 use harness::peers::{Printed, kafka_tool};
-
-const DEADLINE: Duration = harness::wait::PATIENCE;
+use harness::wait::{ensure, until};
 
 /// Runs `kafka-configs`.
 pub fn configs(address: &str, arguments: &str) -> Printed {
@@ -17,16 +14,12 @@ pub fn configs(address: &str, arguments: &str) -> Printed {
 /// Waits until the tool describes exactly these quotas. Kafka's broker learns of a change a moment
 /// after its controller.
 fn until_described(broker: &Broker, arguments: &str, expected: &[&str]) {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    until(&format!("{arguments} describes {expected:?}"), || {
         let described = configs(broker.address(), &format!("--describe {arguments}")).ok();
         let lines: Vec<String> =
             described.lines().filter(|line| !line.is_empty()).map(in_order).collect();
-        if lines == expected {
-            return;
-        }
-        assert!(Instant::now() < end, "{arguments}: {lines:#?}");
-    }
+        ensure(lines == expected, lines)
+    });
 }
 
 /// Sorts the quotas in a line, whose order is random.

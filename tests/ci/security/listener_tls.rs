@@ -3,8 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tempfile::TempDir;
 
@@ -15,6 +14,7 @@ use harness::klog_only::{KlogOnly, klog_with};
 use harness::peers::{fetched, kafka_tool};
 use harness::process::run;
 use harness::records::{Record, from_lines, to_lines};
+use harness::wait::{PATIENCE, within};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 
@@ -159,11 +159,9 @@ fn renewed_certificate_is_used_without_a_restart() {
         cat new.pem server.key > next.pem
         mv next.pem both.pem";
     run_lines(folder.path(), renew);
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while serial() == old {
-        assert!(Instant::now() < end, "the old certificate is still in use");
-        thread::sleep(Duration::from_millis(500));
-    }
+    within(PATIENCE)
+        .every(Duration::from_millis(500))
+        .until("the new certificate is in use", || serial() != old);
     kcat_with_tls(folder.path(), &broker, "-L", b"");
     fs::write(folder.path().join("both.pem"), "damaged").expect("can be written");
     let line = broker.log_lines("continues with the certificates").remove(0);

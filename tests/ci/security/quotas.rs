@@ -18,6 +18,7 @@ use harness::local_cluster::LocalCluster;
 use harness::peers::kafka_tool;
 use harness::process::{Running, run};
 use harness::raw::{PRODUCE, Raw, batch, produce_request};
+use harness::wait::within;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 /// With one window, no client may begin with a burst.
@@ -213,11 +214,10 @@ fn every_broker_pauses_a_client_for_the_controller() {
         let quota = "controller_mutation_rate=1";
         set(address, "--entity-type users --entity-default", quota);
         let name = format!("topic{at}");
-        let end = Instant::now() + DEADLINE;
-        while code(&create(address, 7, &name, 5)) != 0 {
-            assert!(Instant::now() < end, "{address} creates no topic");
-            thread::sleep(Duration::from_millis(200));
-        }
+        let is_created = || code(&create(address, 7, &name, 5)) == 0;
+        within(DEADLINE)
+            .every(Duration::from_millis(200))
+            .until(&format!("{address} creates a topic"), is_created);
         let refused = create(address, 7, "other", 1);
         assert_eq!(code(&refused), THROTTLING_QUOTA_EXCEEDED, "{address}");
         assert!(refused.throttle_time_ms > 0, "{address}: {refused:?}");

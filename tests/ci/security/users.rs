@@ -1,6 +1,6 @@
 //! Users of SCRAM, managed by Kafka's tool and by `klog users`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -10,6 +10,7 @@ use harness::checkout;
 use harness::local_cluster::LocalCluster;
 use harness::peers::{Printed, kafka_tool};
 use harness::process::{Finished, run};
+use harness::wait::until;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 
@@ -109,11 +110,10 @@ fn every_node_of_a_cluster_accepts_changes_of_users() {
     for address in &cluster.addresses {
         let mut command = checkout::klog();
         command.args(["users", "list", "--format", "plain", "-b", address]);
-        let end = Instant::now() + DEADLINE;
         let line = |at: i32| format!("user{at}\tSCRAM-SHA-512\t4096\n");
         // A broker learns of the last change a little later.
-        while run(&mut command, b"", DEADLINE).text() != line(0) + &line(1) + &line(2) {
-            assert!(Instant::now() < end, "{address} does not have all users");
-        }
+        until(&format!("{address} has all users"), || {
+            run(&mut command, b"", DEADLINE).text() == line(0) + &line(1) + &line(2)
+        });
     }
 }

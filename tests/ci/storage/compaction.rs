@@ -14,6 +14,7 @@ use harness::dump::dump;
 use harness::offsets::Commit;
 use harness::raw::Raw;
 use harness::records::Record;
+use harness::wait::{ensure, until};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 /// The minimum that Kafka accepts.
@@ -88,16 +89,10 @@ fn log_bytes(broker: &Broker, partition: &str) -> u64 {
 
 /// Waits until compaction has reduced a partition below `bytes`.
 fn until_smaller_than(broker: &Broker, partition: &str, bytes: u64) {
-    let end = Instant::now() + DEADLINE;
-    while log_bytes(broker, partition) >= bytes {
-        assert!(
-            Instant::now() < end,
-            "{} bytes are left\n{}",
-            log_bytes(broker, partition),
-            broker.log()
-        );
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    until(&format!("{partition} has less than {bytes} bytes"), || {
+        let left = log_bytes(broker, partition);
+        ensure(left < bytes, left)
+    });
 }
 
 /// The values without tombstones, which compaction may have removed.
@@ -143,10 +138,7 @@ fn kafka_continues_with_a_log_that_klog_compacted() {
     dump(&broker, "t-0");
     broker.hand_over();
     // Kafka accepts connections before it knows its high watermark.
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while read(&broker).is_empty() && Instant::now() < end {
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    until("Kafka serves the records", || !read(&broker).is_empty());
     assert_eq!(living(read(&broker)), living(last.clone()));
     last.extend(write(&broker, "none", 6500, 3000));
     assert_eq!(living(read(&broker)), living(last));
@@ -167,11 +159,7 @@ fn compacted_consumer_offsets_are_complete_after_a_kill() {
     // The first request for a group's coordinator creates it, and it may have to load.
     let find = FindCoordinatorRequest { coordinator_keys: vec!["g0".into()], ..Default::default() };
     Raw::connect(broker.address()).call(4, &find);
-    let end = Instant::now() + DEADLINE;
-    while commit(0) != 0 {
-        assert!(Instant::now() < end, "no coordinator");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    until("the coordinator is ready", || commit(0) == 0);
     for at in 1..4000 {
         assert_eq!(commit(at), 0);
     }
@@ -182,13 +170,7 @@ fn compacted_consumer_offsets_are_complete_after_a_kill() {
     let mut raw = Raw::connect(broker.address());
     for at in 4000 - groups..4000 {
         let group = format!("g{}", at % groups);
-        let found = loop {
-            assert!(Instant::now() < end + DEADLINE, "the groups are not loaded");
-            if let Ok((found, _)) = raw.committed(&group, 0) {
-                break found;
-            }
-            std::thread::sleep(Duration::from_millis(20));
-        };
+        let (found, _) = until("the groups are loaded", || raw.committed(&group, 0));
         assert_eq!(found, at);
     }
 }

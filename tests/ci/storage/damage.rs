@@ -6,7 +6,6 @@ use std::collections::hash_map::RandomState;
 use std::fs;
 use std::hash::BuildHasher;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use klog::record::{BatchOptions, BatchProducer};
 use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
@@ -20,6 +19,7 @@ use harness::checkout;
 use harness::clients::librdkafka::Admin;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch_of};
+use harness::wait::until;
 
 const KAFKA_STORAGE_ERROR: i16 = 56;
 const OUT_OF_ORDER_SEQUENCE_NUMBER: i16 = 45;
@@ -295,11 +295,9 @@ fn flipped_bit_takes_only_its_partition_offline() {
 /// below it.
 fn wait_for_checkpoint(broker: &Broker, line: &str) {
     let path = broker.data_dir().join("recovery-point-offset-checkpoint");
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while !fs::read_to_string(&path).unwrap_or_default().lines().any(|there| there == line) {
-        assert!(Instant::now() < end, "no checkpoint says {line}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    until(&format!("a checkpoint says {line}"), || {
+        fs::read_to_string(&path).unwrap_or_default().lines().any(|there| there == line)
+    });
 }
 
 #[test]
@@ -311,11 +309,7 @@ fn scrub_finds_a_flipped_bit_without_a_fetch() {
     flip_a_bit(&broker, "rotten-0", Which::Second);
     broker.restart();
     let mut raw = Raw::connect(broker.address());
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while offline_replicas(&raw.describe("rotten")).is_empty() {
-        assert!(Instant::now() < end, "the scrub found nothing");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    until("the scrub finds the damage", || !offline_replicas(&raw.describe("rotten")).is_empty());
 }
 
 #[test]

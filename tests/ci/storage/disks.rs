@@ -10,7 +10,6 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
 
 use klog::base::Millis;
 use klog::broker::{Broker, Loggers};
@@ -29,6 +28,7 @@ use tokio::runtime::Runtime;
 use harness::checkout;
 use harness::clients::librdkafka::Admin;
 use harness::raw::{Raw, batch};
+use harness::wait::{ensure, until};
 
 pub const KAFKA_STORAGE_ERROR: i16 = 56;
 const FETCH: i16 = 11;
@@ -344,11 +344,8 @@ fn producer_reports_the_brokers_reason_for_its_retries() {
     let mut input = child.stdin.take().expect("a pipe");
     // After the first record, the producer has several batches in flight.
     input.write_all(b"first\n").expect("it reads");
-    let (mut raw, end) = (two.raw(), Instant::now() + harness::wait::PATIENCE);
-    while raw.latest("b") < 3 {
-        assert!(Instant::now() < end, "the first record does not come");
-        thread::sleep(Duration::from_millis(10));
-    }
+    let mut raw = two.raw();
+    until("the first record arrives", || raw.latest("b") >= 3);
     set(&two.faults().no_room, true);
     let writer = thread::spawn(move || input.write_all(lines.as_bytes()));
     let output = child.wait_with_output().expect("it ends");
@@ -505,13 +502,6 @@ fn compaction_on_a_full_disk_completes_once_there_is_space() {
         logs.map(|entry| entry.metadata().map_or(0, |it| it.len())).sum()
     };
     let before = bytes();
-    let until = |what: &str, holds: &dyn Fn() -> bool| {
-        let end = Instant::now() + harness::wait::PATIENCE;
-        while !holds() {
-            assert!(Instant::now() < end, "{what}: {} of {before} bytes", bytes());
-            thread::sleep(Duration::from_millis(5));
-        }
-    };
     set(&two.faults().no_room, true);
     let ratio = AlterableConfig {
         name: "min.cleanable.dirty.ratio".into(),
@@ -526,9 +516,9 @@ fn compaction_on_a_full_disk_completes_once_there_is_space() {
     };
     let now = IncrementalAlterConfigsRequest { resources: vec![topic], ..Default::default() };
     assert_eq!(raw.call(1, &now).responses[0].error_code, 0);
-    until("no attempt", &|| two.faults().uncleaned.load(Ordering::SeqCst) > 1);
+    until("the cleaner has tried twice", || two.faults().uncleaned.load(Ordering::SeqCst) > 1);
     assert_eq!(bytes(), before);
     set(&two.faults().no_room, false);
-    until("not compacted", &|| bytes() < before / 4);
+    until("the log is compacted", || ensure(bytes() < before / 4, [bytes(), before]));
     assert!(bytes_of(&mut raw, "c").1 > 0);
 }

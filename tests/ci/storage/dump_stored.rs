@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use rdkafka::consumer::{CommitMode, Consumer as _};
 use serde_json::Value;
@@ -16,6 +16,7 @@ use harness::broker::Broker;
 use harness::clients::librdkafka::{self, Admin};
 use harness::peers::kafka_tool;
 use harness::records::Record;
+use harness::wait::until;
 
 const CONSUMER: &str = "org.apache.kafka.tools.consumer";
 
@@ -125,12 +126,8 @@ pub fn compact(broker: &Broker) {
         (0..30).for_each(|at| librdkafka::send(&producer, "compacted", &record(at)));
         librdkafka::flush(&producer);
     }
-    let end = Instant::now() + harness::wait::PATIENCE;
     let first = folder.join("00000000000000000000.log");
-    while klogs(&first, &["--records"]).len() >= 30 {
-        assert!(Instant::now() < end, "it is not compacted\n{}", broker.log());
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    until("the first segment is compacted", || klogs(&first, &["--records"]).len() < 30);
 }
 
 #[test]

@@ -30,6 +30,7 @@ use harness::raw::Raw;
 use harness::records::{Record, one_of_each};
 use harness::seed::{chance, rounds};
 use harness::undetectable::why_undetectable;
+use harness::wait::within;
 
 /// A killed Kafka leaves 20 MiB of preallocated indexes per partition.
 const FEW: [(&str, &str); 2] =
@@ -79,11 +80,8 @@ fn fill(broker: &Broker) {
     let find = FindCoordinatorRequest { coordinator_keys: vec!["g".into()], ..Default::default() };
     raw.call(4, &find);
     let commit = Commit { group: "g", offset: 5, metadata: "", ..Commit::default() };
-    let until = std::time::Instant::now() + std::time::Duration::from_secs(30);
-    while raw.commit(&commit) != 0 {
-        assert!(std::time::Instant::now() < until, "no coordinator");
-        std::thread::sleep(std::time::Duration::from_millis(50));
-    }
+    within(std::time::Duration::from_secs(30))
+        .until("the coordinator is ready", || raw.commit(&commit) == 0);
 }
 
 #[test]

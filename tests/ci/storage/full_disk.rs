@@ -4,8 +4,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use klog::wire::delete_records::{
     DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
@@ -16,6 +14,7 @@ use crate::storage::disks::{
 };
 use harness::clients::librdkafka::Admin;
 use harness::raw::{Raw, batch};
+use harness::wait::until;
 
 #[test]
 fn full_directory_refuses_only_records_until_there_is_space() {
@@ -139,11 +138,9 @@ impl Drop for Tmpfs {
 
 /// Produces until the broker accepts the records.
 fn produce_once_there_is_room(raw: &mut Raw, topic: &str) {
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while raw.produce(topic, &batch(&[b"1", b"2"])).error_code != 0 {
-        assert!(Instant::now() < end, "{topic} takes no records");
-        thread::sleep(Duration::from_millis(50));
-    }
+    until(&format!("{topic} accepts records"), || {
+        raw.produce(topic, &batch(&[b"1", b"2"])).error_code == 0
+    });
 }
 
 #[test]

@@ -21,6 +21,7 @@ use harness::clients::librdkafka::Admin;
 use harness::history::{Promise, assert_none, check};
 use harness::loads::load::{IDEMPOTENT, LibrdkafkaLoad, Target, read_all};
 use harness::raw::{Raw, batch};
+use harness::wait::{ensure, until, within};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 const LOG_DIR_NOT_FOUND: i16 = 57;
@@ -82,15 +83,10 @@ pub fn described(raw: &mut Raw, topic: &str) -> BTreeMap<PathBuf, DescribeLogDir
 
 /// Waits until partition 0 is in this directory alone.
 pub fn until_in(raw: &mut Raw, topic: &str, dir: &Path) {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    until(&format!("{topic} is in {}", dir.display()), || {
         let found = described(raw, topic);
-        if found.len() == 1 && found.get(dir).is_some_and(|it| !it.is_future_key) {
-            return;
-        }
-        assert!(Instant::now() < end, "{topic} is not in {}: {found:?}", dir.display());
-        thread::sleep(Duration::from_millis(20));
-    }
+        ensure(found.len() == 1 && found.get(dir).is_some_and(|it| !it.is_future_key), found)
+    });
 }
 
 /// Limits the copy. `None` removes the limit.
@@ -177,18 +173,15 @@ fn slow_move(broker: &Broker, dirs: &Dirs) -> Raw {
     limit(&mut raw, Some(1_000_000));
     let (_, to) = dirs.of("t-0");
     assert_eq!(move_to(&mut raw, "t", &to), 0);
-    let end = Instant::now() + DEADLINE;
-    loop {
+    within(DEADLINE).every(Duration::from_millis(20)).until("the copy has begun", || {
         let found = described(&mut raw, "t");
         let copy = found.get(&to).expect("the copy is described");
         assert!(copy.is_future_key, "the copy is not complete: {found:?}");
-        if copy.partition_size > 0 {
-            assert!(copy.offset_lag > 0 && copy.offset_lag < 20, "{found:?}");
-            return raw;
-        }
-        assert!(Instant::now() < end, "nothing is copied: {found:?}");
-        thread::sleep(Duration::from_millis(20));
-    }
+        let has_begun = copy.partition_size > 0;
+        assert!(!has_begun || (1..20).contains(&copy.offset_lag), "{found:?}");
+        ensure(has_begun, found)
+    });
+    raw
 }
 
 #[test]
@@ -290,16 +283,12 @@ fn create(raw: &mut Raw, name: &str) -> i16 {
 
 /// Waits until DescribeLogDirs reports exactly these directories as cordoned.
 fn until_cordoned(raw: &mut Raw, wanted: &[&Path]) {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    until(&format!("{wanted:?} are cordoned"), || {
         let request = DescribeLogDirsRequest { topics: None, ..Default::default() };
         let dirs = raw.call(5, &request).results.into_iter();
         let cordoned = dirs.filter(|dir| dir.is_cordoned).map(|dir| dir.log_dir.to_string());
         let cordoned: BTreeSet<PathBuf> = cordoned.map(PathBuf::from).collect();
-        if cordoned.iter().map(PathBuf::as_path).eq(BTreeSet::from_iter(wanted.iter().copied())) {
-            return;
-        }
-        assert!(Instant::now() < end, "{cordoned:?} are cordoned");
-        thread::sleep(Duration::from_millis(20));
-    }
+        let wanted = BTreeSet::from_iter(wanted.iter().copied());
+        ensure(cordoned.iter().map(PathBuf::as_path).eq(wanted), cordoned)
+    });
 }

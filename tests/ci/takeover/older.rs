@@ -1,6 +1,6 @@
 //! Data directories of older Kafkas: klog takes them over, and hands them back to the same version.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rdkafka::TopicPartitionList;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
@@ -8,6 +8,7 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
 use harness::broker::Broker;
 use harness::clients::librdkafka::{self, Admin, config};
 use harness::records::one_of_each;
+use harness::wait::within;
 
 const WAIT: Duration = Duration::from_secs(60);
 /// The names of these groups have hashes of both signs, which Kafka maps to partitions of
@@ -37,10 +38,9 @@ fn take_turn(broker: &Broker, turn: usize) {
             assert_eq!(committed, offsets(turn as i64), "{id}");
         }
         // A new Kafka refuses commits until each partition of `__consumer_offsets` has a leader.
-        let end = Instant::now() + WAIT;
-        while let Err(error) = group.commit(&offsets(turn as i64 + 1), CommitMode::Sync) {
-            assert!(Instant::now() < end, "{id}: {error}");
-        }
+        within(WAIT).until(&format!("{id} commits"), || {
+            group.commit(&offsets(turn as i64 + 1), CommitMode::Sync)
+        });
     }
 }
 

@@ -7,7 +7,7 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -19,9 +19,9 @@ use harness::broker::Broker;
 use harness::clients::transactions::until_stable;
 use harness::offsets::until_ready;
 use harness::raw::Raw;
+use harness::wait::{ensure, until};
 
 const F17D341: &str = include_str!("released/f17d341.txt");
-const DEADLINE: Duration = harness::wait::PATIENCE;
 const SETTINGS: [(&str, &str); 3] = [
     // Kafka lists the remains of a moved group until it looks for groups without offsets.
     ("offsets.retention.check.interval.ms", "1000"),
@@ -60,7 +60,7 @@ fn unpack(text: &str, folder: &Path) {
 
 /// Waits until the broker has loaded its groups, and ended the transaction that was open.
 fn assert_complete(broker: &Broker) {
-    let (mut raw, end) = (Raw::connect(broker.address()), Instant::now() + DEADLINE);
+    let mut raw = Raw::connect(broker.address());
     until_stable(broker, "t", 2);
     let mut committed = |group: &str, partition| {
         let ask = || match raw.committed(group, partition) {
@@ -74,16 +74,12 @@ fn assert_complete(broker: &Broker) {
     // Kafka only lists the groups that it has loaded, and removes groups without members and
     // offsets after a while.
     let expected = ["legacy", "mailer", "modern", "orders", "payments", "search"];
-    loop {
+    until("all groups are listed", || {
         let listed = raw.call(5, &ListGroupsRequest::default()).groups;
-        let mut groups: Vec<&str> = listed.iter().map(|group| &*group.group_id).collect();
+        let mut groups: Vec<String> = listed.iter().map(|it| it.group_id.to_string()).collect();
         groups.sort_unstable();
-        if groups == expected {
-            break;
-        }
-        assert!(Instant::now() < end, "{groups:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+        ensure(groups == expected, groups)
+    });
     let all = ListTransactionsRequest { duration_filter: -1, ..Default::default() };
     let listed = raw.call(2, &all).transaction_states;
     let mut ids: Vec<(&str, &str)> =

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog::base::TopicId;
 use klog::wire::delete_groups::DeleteGroupsRequest;
@@ -21,6 +21,7 @@ use harness::dump::dump;
 use harness::offsets::until_ready;
 use harness::raw::Raw;
 use harness::records::{Record, one_of_each};
+use harness::wait::within;
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 const WAIT: Duration = Duration::from_secs(30);
@@ -204,15 +205,8 @@ fn committed(kafka: &Broker, group: &str, commit: Option<i64>) -> i64 {
     committed.elements()[0].offset().to_raw().map_or(-1, |offset| offset.max(-1))
 }
 
-fn until_done<T>(mut work: impl FnMut() -> KafkaResult<T>) -> T {
-    let end = Instant::now() + WAIT;
-    loop {
-        match work() {
-            Ok(done) => return done,
-            Err(error) => assert!(Instant::now() < end, "{error}"),
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
+fn until_done<T>(work: impl FnMut() -> KafkaResult<T>) -> T {
+    within(WAIT).until("the call succeeds", work)
 }
 
 fn delete_group(broker: &Broker, group: &str) {

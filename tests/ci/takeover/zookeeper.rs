@@ -18,7 +18,7 @@ use harness::peers::java_of;
 use harness::process::run;
 use harness::records::{Record, one_of_each};
 use harness::seed::is_long;
-use harness::wait::until;
+use harness::wait::{until, within};
 
 const WAIT: Duration = Duration::from_secs(30);
 const AUTHORIZER: &str = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n\
@@ -85,10 +85,7 @@ fn fill(address: &str, replicas: usize) {
     librdkafka::produce(address, "prices", "none", &[price(b"3"), price(b"4")]);
     transact(address);
     let group = group(address);
-    let end = Instant::now() + WAIT;
-    while let Err(error) = group.commit(&offsets(3), CommitMode::Sync) {
-        assert!(Instant::now() < end, "{error}");
-    }
+    within(WAIT).until("the group commits", || group.commit(&offsets(3), CommitMode::Sync));
 }
 
 fn records(address: &str) -> [Vec<Record>; 2] {

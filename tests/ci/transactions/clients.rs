@@ -2,7 +2,7 @@
 //! first one (KIP-98), and the one in which each transaction has its own epoch (KIP-890).
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use harness::broker::Broker;
 use harness::clients::librdkafka::Admin;
@@ -10,6 +10,7 @@ use harness::clients::transactions::{UNSTABLE, broker, broker_of_version_1, unti
 use harness::clients::transactor::{CLIENTS, Client, Found, Isolation, Transactor};
 use harness::process::run;
 use harness::raw::Raw;
+use harness::wait::until;
 
 const PARTITIONS: i32 = 3;
 /// Some clients report this after the broker has aborted their transaction; others report that they
@@ -184,12 +185,10 @@ fn all_wait_at_what_is_open(scene: &mut Scene) {
 
 /// Waits until partition 0 ends at this offset.
 fn until_end(broker: &Broker, topic: &str, wanted: i64) {
-    let end = Instant::now() + harness::wait::PATIENCE;
     let mut raw = Raw::connect(broker.address());
-    while raw.end(topic, 0, Isolation::Uncommitted) != wanted {
-        assert!(Instant::now() < end, "{topic} does not end at {wanted}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    until(&format!("{topic} ends at {wanted}"), || {
+        raw.end(topic, 0, Isolation::Uncommitted) == wanted
+    });
 }
 
 fn each_fences_itself(scene: &mut Scene) {
@@ -244,23 +243,15 @@ fn each_commits_and_aborts_offsets(scene: &mut Scene) {
         client.steps(&format!("init p {t} {LONG}; begin p; send p {t} 0 x; offsets p {g} {t} 0 5"));
         assert_eq!((committed(false), committed(true)), (Ok(-1), Err(UNSTABLE)));
         client.steps("commit p");
-        until(|| committed(true) == Ok(5));
+        // The commit returns before the last marker is written.
+        until("the offsets are decided", || committed(true) == Ok(5));
         client.steps(&format!("begin p; send p {t} 0 x; offsets p {g} {t} 0 7"));
         assert_eq!((committed(false), committed(true)), (Ok(5), Err(UNSTABLE)));
         client.steps("abort p");
-        until(|| committed(true) == Ok(5));
+        until("the offsets are decided", || committed(true) == Ok(5));
         client.steps(&format!("begin p; send p {t} 0 x; offsets p {g} {t} 0 9; commit p"));
-        until(|| committed(true) == Ok(9));
+        until("the offsets are decided", || committed(true) == Ok(9));
     });
-}
-
-/// Waits for a condition: the producer's commit returns before the last marker is written.
-fn until(mut done: impl FnMut() -> bool) {
-    let end = Instant::now() + harness::wait::PATIENCE;
-    while !done() {
-        assert!(Instant::now() < end, "the offsets are not decided");
-        std::thread::sleep(Duration::from_millis(10));
-    }
 }
 
 fn each_crashes(scene: &mut Scene) {

@@ -1,9 +1,6 @@
 //! Kafka's own tool for transactions, `kafka-transactions.sh`: its reports are right and its
 //! commands work.
 
-use std::thread;
-use std::time::{Duration, Instant};
-
 use bytestring::ByteString;
 use klog::record::{BatchOptions, BatchProducer};
 use klog::wire::init_producer_id::InitProducerIdRequest;
@@ -14,8 +11,7 @@ use harness::clients::transactions::{SETTINGS, broker, until_stable};
 use harness::clients::transactor::{Client, Isolation, Transactor};
 use harness::peers::kafka_tool;
 use harness::raw::{self, Raw};
-
-const DEADLINE: Duration = harness::wait::PATIENCE;
+use harness::wait::{ensure, until};
 
 /// Runs the tool, and returns the rows of its table by the names of the columns.
 fn rows(broker: &Broker, arguments: &str) -> Vec<Row> {
@@ -53,14 +49,11 @@ impl Row {
 /// Waits until the tool reports this state. The producer's commit returns before the last marker is
 /// written.
 fn until_state(broker: &Broker, id: &str, state: &str) -> Row {
-    let end = Instant::now() + DEADLINE;
-    loop {
+    until(&format!("{id} is {state}"), || {
         let row = rows(broker, &format!("describe --transactional-id {id}")).remove(0);
-        if row.get("TransactionState") == state {
-            return row;
-        }
-        assert!(Instant::now() < end, "{id} is {}", row.get("TransactionState"));
-    }
+        let found = row.get("TransactionState").to_owned();
+        ensure(found == state, found).map(|()| row)
+    })
 }
 
 #[test]
@@ -146,16 +139,12 @@ fn kafka_tool_finds_and_aborts_a_hanging_transaction() {
         transaction_timeout_ms: 60_000,
         ..Default::default()
     };
-    let end = Instant::now() + DEADLINE;
-    let producer = loop {
+    let producer = until("the producer gets an id", || {
         let producer = raw.call(4, &init);
-        if producer.error_code == 0 {
-            break producer;
-        }
         // COORDINATOR_LOAD_IN_PROGRESS, until Kafka has producer ids to assign.
-        assert!(producer.error_code == 14 && Instant::now() < end, "{producer:?}");
-        thread::sleep(Duration::from_millis(10));
-    };
+        assert!([0, 14].contains(&producer.error_code), "{producer:?}");
+        (producer.error_code == 0).then_some(producer)
+    });
     let options = BatchOptions {
         producer: BatchProducer {
             id: producer.producer_id,

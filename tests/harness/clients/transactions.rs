@@ -1,6 +1,6 @@
 //! A broker for tests of transactions, and requests about its transactions.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use klog::wire::offset_fetch::{
@@ -11,6 +11,7 @@ use crate::broker::Broker;
 use crate::clients::transactor::Isolation;
 use crate::peers::kafka_tool;
 use crate::raw::Raw;
+use crate::wait::{ensure, within};
 
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -48,18 +49,14 @@ pub fn downgrade_transactions(broker: &Broker) {
 
 /// Waits until all markers are written: the last stable offset of each partition is its end.
 pub fn until_stable(broker: &Broker, topic: &str, partitions: i32) {
-    let end = Instant::now() + DEADLINE;
+    let wait = within(DEADLINE);
     let mut raw = Raw::connect(broker.address());
     for partition in 0..partitions {
-        loop {
+        wait.until(&format!("{topic}-{partition} is stable"), || {
             let [stable, last] = [Isolation::Committed, Isolation::Uncommitted]
                 .map(|isolation| raw.end(topic, partition, isolation));
-            if stable == last {
-                break;
-            }
-            assert!(Instant::now() < end, "{topic}-{partition}: stable to {stable} of {last}");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+            ensure(stable == last, [stable, last])
+        });
     }
 }
 
@@ -67,14 +64,9 @@ impl Raw {
     /// The end of a partition, or its last stable offset. Waits for the leader: Kafka's broker
     /// leads a new partition only a moment after the topic's creation.
     pub fn end(&mut self, topic: &str, partition: i32, isolation: Isolation) -> i64 {
-        let deadline = Instant::now() + DEADLINE;
-        loop {
-            match self.end_now(topic, partition, isolation) {
-                Ok(end) => return end,
-                Err(error) => assert!(Instant::now() < deadline, "{topic}-{partition}: {error}"),
-            }
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        within(DEADLINE).until(&format!("{topic}-{partition} has an end"), || {
+            self.end_now(topic, partition, isolation)
+        })
     }
 
     fn end_now(&mut self, topic: &str, partition: i32, isolation: Isolation) -> Result<i64, i16> {

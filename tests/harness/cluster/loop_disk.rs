@@ -8,11 +8,12 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustix::ioctl::{Setter, ioctl, opcode};
 use tempfile::TempDir;
+
+use crate::wait::{ensure, within};
 
 const DEADLINE: Duration = Duration::from_secs(30);
 /// `FS_IOC_SHUTDOWN`.
@@ -90,16 +91,10 @@ impl LoopDisk {
     }
 
     fn unmount(&self) {
-        let end = Instant::now() + DEADLINE;
-        loop {
+        within(DEADLINE).until("the disk is unmounted", || {
             let done = run("umount", &[&text(&self.path())]);
-            if done.status.success() {
-                return;
-            }
-            let why = String::from_utf8_lossy(&done.stderr).into_owned();
-            assert!(Instant::now() < end, "umount: {why}");
-            thread::sleep(Duration::from_millis(50));
-        }
+            ensure(done.status.success(), done)
+        });
     }
 }
 

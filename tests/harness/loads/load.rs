@@ -16,6 +16,7 @@ use rdkafka::producer::{BaseRecord, DeliveryResult, Producer, ProducerContext, T
 use crate::clients::librdkafka::{self, Admin};
 use crate::history::{Promise, RecordLocation};
 use crate::records::Record;
+use crate::wait::within;
 
 const DEADLINE: Duration = Duration::from_secs(120);
 
@@ -142,11 +143,9 @@ impl LibrdkafkaLoad {
 
     /// Waits for 300 more acknowledgements.
     pub fn wait_for_progress(&self) {
-        let (before, end) = (self.count(), Instant::now() + DEADLINE);
-        while self.count() < before + 300 {
-            assert!(Instant::now() < end, "nothing is acknowledged any more; {before} were");
-            thread::sleep(Duration::from_millis(2));
-        }
+        let wanted = self.count() + 300;
+        let wait = within(DEADLINE).every(Duration::from_millis(2));
+        wait.until(&format!("{wanted} records are acknowledged"), || self.count() >= wanted);
     }
 
     /// Stops the producer and waits for all records. Returns the acknowledged records and the

@@ -4,11 +4,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog::base::{ErrorCode, TopicName};
 use klog::client::{Admin, Client, NewTopic};
 use klog::meta::Image;
+
+use crate::wait::within;
 
 const PAUSE: Duration = Duration::from_millis(100);
 /// A quorum without a leader may need several elections.
@@ -56,18 +58,15 @@ async fn create(admin: &Admin, name: &str) {
         replication_factor: Some(1),
         ..NewTopic::new(TopicName::new(name).expect("a valid name"))
     };
-    let end = Instant::now() + DEADLINE;
-    loop {
+    let create = async || {
         let answer = admin.create_topics(std::slice::from_ref(&topic), false).await;
-        let outcome = answer.and_then(|mut topics| topics.remove(0).1.map(drop));
-        match outcome {
-            Ok(()) => return,
+        match answer.and_then(|mut topics| topics.remove(0).1.map(drop)) {
             // An earlier attempt has succeeded without an answer.
-            Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => return,
-            Err(error) => assert!(Instant::now() < end, "{name} is not created: {error}"),
+            Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => Ok(()),
+            outcome => outcome,
         }
-        tokio::time::sleep(PAUSE).await;
-    }
+    };
+    within(DEADLINE).every(PAUSE).until_async(&format!("{name} is created"), create).await;
 }
 
 /// Fails if the image lacks one of the topics.

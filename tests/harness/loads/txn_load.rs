@@ -12,6 +12,7 @@ use crate::clients::transactor::{Client, Isolation, Transactor};
 use crate::clients::transformer::Stage;
 use crate::loads::txn_history::{End, Seen, faults, seen};
 use crate::records::Record;
+use crate::wait::{ensure, within};
 
 const KEYS_PER_PARTITION: i32 = 5;
 /// The maximum number of records in the chain.
@@ -168,14 +169,9 @@ fn ends(address: &str, topic: &str, partitions: i32) -> Vec<End> {
 
 /// Waits until no transaction is open in a topic.
 pub fn until_stable(address: &str, topic: &str, partitions: i32) {
-    let deadline = Instant::now() + 2 * STABLE_DEADLINE;
-    loop {
+    within(2 * STABLE_DEADLINE).until("all transactions have ended", || {
         let mut ends = ends(address, topic, partitions);
         ends.retain(|end| end.stable != end.last);
-        if ends.is_empty() {
-            return;
-        }
-        assert!(Instant::now() < deadline, "transactions stay open: {ends:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+        ensure(ends.is_empty(), ends)
+    });
 }

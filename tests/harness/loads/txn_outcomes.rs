@@ -15,6 +15,7 @@ use rdkafka::producer::{BaseRecord, DefaultProducerContext, Producer, ThreadedPr
 
 use crate::clients::librdkafka::{self, config};
 use crate::loads::txn_load::until_stable;
+use crate::wait::within;
 
 /// Handles delivery reports on its own thread; a commit waits for them.
 type Transactional = ThreadedProducer<DefaultProducerContext>;
@@ -66,11 +67,10 @@ impl TransactionLoad {
     }
 
     pub fn wait_for_progress(&self) {
-        let (before, end) = (self.committed.load(Ordering::Relaxed), Instant::now() + DEADLINE);
-        while self.committed.load(Ordering::Relaxed) < before + 20 {
-            assert!(Instant::now() < end, "nothing is committed any more; {before} were");
-            thread::sleep(Duration::from_millis(2));
-        }
+        let count = || self.committed.load(Ordering::Relaxed);
+        let wanted = count() + 20;
+        let wait = within(DEADLINE).every(Duration::from_millis(2));
+        wait.until(&format!("{wanted} transactions are committed"), || count() >= wanted);
     }
 
     pub fn finish(self) -> Vec<Done> {

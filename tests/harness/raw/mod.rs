@@ -6,7 +6,7 @@ pub mod requests;
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use klog::base::TopicId;
@@ -24,6 +24,8 @@ use klog::wire::{Api, Records, Request, SecretBytes};
 use socket2::{Domain, Socket, Type};
 
 use connection::DEADLINE;
+
+use crate::wait::within;
 pub use connection::Raw;
 
 /// The last Produce version with topic names.
@@ -155,16 +157,16 @@ impl Raw {
     /// Creates a topic with one partition through a Metadata request, and waits until its leader
     /// serves it. Kafka lists a topic before that.
     pub fn make_topic(&mut self, name: &str) -> TopicId {
-        let end = Instant::now() + DEADLINE;
-        loop {
-            let topic = self.describe(name);
-            let led = topic.partitions.first().is_some_and(|first| first.leader_id >= 0);
-            if topic.error_code == 0 && led && self.list(name, -1, -1).error_code == 0 {
-                return topic.topic_id;
-            }
-            assert!(Instant::now() < end, "no leader for {name}: {topic:?}");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        within(DEADLINE).every(Duration::from_millis(50)).until(
+            &format!("{name} has a leader"),
+            || {
+                let topic = self.describe(name);
+                let led = topic.partitions.first().is_some_and(|first| first.leader_id >= 0);
+                let is_served =
+                    topic.error_code == 0 && led && self.list(name, -1, -1).error_code == 0;
+                if is_served { Ok(topic.topic_id) } else { Err(format!("{topic:?}")) }
+            },
+        )
     }
 
     /// Produces to partition 0 with acks=all.

@@ -10,6 +10,7 @@ use klog::client::{
 };
 
 use crate::specs::setup::{client, topic};
+use crate::wait::{ensure, within};
 
 fn text(topic: &TopicName, value: &str) -> ProducerRecord {
     ProducerRecord { partition: Some(0), ..ProducerRecord::new(topic.clone(), value.to_owned()) }
@@ -23,15 +24,9 @@ pub async fn admin_client_sees_its_changes(address: &str) {
     let refused = admin.create_topics(&[again], false).await.unwrap()[0].1.clone().unwrap_err();
     assert_eq!(refused.code(), Some(ErrorCode::TopicAlreadyExists));
     // Kafka may list a new topic shortly after it answers.
-    let end = tokio::time::Instant::now() + Duration::from_secs(30);
-    let listed = loop {
-        let topics = admin.list_topics().await.unwrap();
-        if let Some(found) = topics.into_iter().find(|topic| topic.name == name) {
-            break found;
-        }
-        assert!(tokio::time::Instant::now() < end, "the topic is not listed");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    };
+    let wait = within(Duration::from_secs(30));
+    let find = async || admin.list_topics().await.unwrap().into_iter().find(|it| it.name == name);
+    let listed = wait.until_async("the topic is listed", find).await;
     assert_eq!((listed.partitions, listed.replication_factor, listed.internal), (2, 1, false));
     let grown = admin.create_partitions(&[(name.clone(), 4)], false).await.unwrap();
     grown[0].1.clone().unwrap();
@@ -44,29 +39,23 @@ pub async fn admin_client_sees_its_changes(address: &str) {
     let changed = admin.alter_configs(&[(resource.clone(), vec![change])], false).await.unwrap();
     changed[0].1.clone().unwrap();
     // Kafka finishes some changes shortly after it answers.
-    let end = tokio::time::Instant::now() + Duration::from_secs(30);
+    let wait = within(Duration::from_secs(30));
     let has_logs = async || {
         let dirs = admin.describe_log_dirs().await.unwrap();
         dirs.iter().flat_map(|d| &d.partitions).filter(|p| p.topic == *name).count()
     };
-    while has_logs().await != 4 {
-        assert!(tokio::time::Instant::now() < end, "not all partitions have logs");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    wait.until_async("all partitions have logs", async || has_logs().await == 4).await;
     let described = admin.describe_topics(std::slice::from_ref(&name)).await.unwrap();
     let described = described[0].1.clone().unwrap();
     assert_eq!((described.partitions.len(), described.id), (4, listed.id));
-    loop {
+    let is_changed = async || {
         let configs = admin.describe_configs(std::slice::from_ref(&resource), false).await.unwrap();
         let configs = configs[0].1.clone().unwrap();
         let retention = configs.iter().find(|c| c.name == "retention.ms").unwrap();
         assert_eq!(retention.source, ConfigSource::Topic);
-        if retention.value.as_deref() == Some("12345") {
-            break;
-        }
-        assert!(tokio::time::Instant::now() < end, "retention.ms is still {:?}", retention.value);
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        ensure(retention.value.as_deref() == Some("12345"), retention.value.clone())
+    };
+    wait.until_async("retention.ms has changed", is_changed).await;
     let cluster = admin.describe_cluster().await.unwrap();
     assert_eq!(cluster.brokers.len(), 1);
     assert!(!admin.describe_features().await.unwrap().apis.is_empty());

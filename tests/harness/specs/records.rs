@@ -15,6 +15,7 @@ use klog::client::{
 use crate::assert_speed;
 use crate::proxy::Proxy;
 use crate::specs::setup::{client, read, topic, topic_with};
+use crate::wait::{ensure, within};
 
 /// Long enough for a busy machine; a specification that waits longer has failed.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -335,31 +336,23 @@ pub async fn clients_follow_a_recreated_topic(address: &str) {
     assert_eq!(read(&consumer, 10).await.len(), 10);
     let admin = Admin::new(&client);
     admin.delete_topics(std::slice::from_ref(&topic)).await.unwrap()[0].1.clone().unwrap();
-    let give_up_at = tokio::time::Instant::now() + TIMEOUT;
-    loop {
-        let new = NewTopic { partitions: Some(1), ..NewTopic::new(topic.clone()) };
-        let created = admin.create_topics(&[new], false).await.unwrap();
-        match &created[0].1 {
-            Ok(_) => break,
-            Err(cause) => assert!(tokio::time::Instant::now() < give_up_at, "{cause}"),
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    let wait = within(TIMEOUT);
+    let new = [NewTopic { partitions: Some(1), ..NewTopic::new(topic.clone()) }];
+    let create = async || admin.create_topics(&new, false).await.unwrap().remove(0).1;
+    wait.until_async("the topic is created again", create).await;
     // The controller answers before the broker has dropped the old log, which takes records until then.
     // Another client asks, so that the producer and the consumer keep their old metadata.
     let other = Admin::new(&Client::connect_to(address).await.unwrap());
     let end = [(topic.clone(), 0, OffsetSpec::Latest)];
-    loop {
+    let is_empty = async || {
         let found = other.list_offsets(&end, Isolation::ReadUncommitted).await;
-        if matches!(found.as_deref(), Ok([(_, Ok(end))]) if end.offset == Some(0)) {
-            break;
-        }
-        assert!(tokio::time::Instant::now() < give_up_at, "the old log stays: {found:?}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        ensure(matches!(found.as_deref(), Ok([(_, Ok(end))]) if end.offset == Some(0)), found)
+    };
+    wait.until_async("the old log is gone", is_empty).await;
     for n in 0..3 {
         producer.send(text(&topic, &format!("new {n}"))).await.unwrap().await.unwrap();
     }
+    let give_up_at = tokio::time::Instant::now() + TIMEOUT;
     let mut got = Vec::new();
     while got.len() < 3 {
         assert!(tokio::time::Instant::now() < give_up_at, "only {:?} arrived", values(&got));
@@ -419,11 +412,7 @@ pub async fn consumer_creates_its_topic(address: &str) {
     assert!(!exists(&name).await, "the topic must not be created");
     let consumer = Consumer::new(&eager, ConsumerConfig::default());
     consumer.assign(&[(name.clone(), 0, StartAt::Earliest)]);
-    let give_up_at = tokio::time::Instant::now() + TIMEOUT;
-    while !exists(&name).await {
-        assert!(tokio::time::Instant::now() < give_up_at, "the topic is not created");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    within(TIMEOUT).until_async("the topic is created", async || exists(&name).await).await;
 }
 
 /// Polls until the consumer reports an error.
@@ -453,12 +442,9 @@ pub async fn consumer_follows_added_partitions_and_topics(address: &str) {
     matching.follow(Subscription::Matching(Arc::new(takes)), &known, often);
     admin.create_partitions(&[(topic.clone(), 2)], false).await.unwrap()[0].1.clone().unwrap();
     let record = ProducerRecord { partition: Some(1), ..text(&topic, "gained") };
-    let give_up_at = tokio::time::Instant::now() + TIMEOUT;
     // The producer learns of the partition with its next metadata refresh.
-    while let Err(cause) = producer.send(record.clone()).await {
-        assert!(tokio::time::Instant::now() < give_up_at, "{cause}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    let send = async || producer.send(record.clone()).await;
+    drop(within(TIMEOUT).until_async("the partition is known", send).await);
     producer.flush().await;
     assert_eq!(values(&read(&named, 1).await), ["gained"]);
     assert_eq!(values(&read(&matching, 1).await), ["gained"]);

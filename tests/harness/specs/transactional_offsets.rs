@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::transactions::{TIMEOUT, all_of, producer, record, until_stable};
 use crate::specs::setup::{client, topic};
+use crate::wait::within;
 
 fn member(client: &Client, group: &str, topic: &TopicName) -> GroupConsumer {
     let mut config = ConsumerConfig {
@@ -36,11 +37,8 @@ async fn committed(client: &Client, group: &str, topic: &TopicName, partition: i
 
 /// Waits for the commit, which takes effect once the marker reaches the group's coordinator.
 async fn will_be_committed(client: &Client, group: &str, topic: &TopicName, offset: i64) {
-    let give_up_at = Instant::now() + TIMEOUT;
-    while committed(client, group, topic, 0).await != Some(offset) {
-        assert!(Instant::now() < give_up_at, "offset {offset} is not committed");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let is_committed = async || committed(client, group, topic, 0).await == Some(offset);
+    within(TIMEOUT).until_async(&format!("offset {offset} is committed"), is_committed).await;
 }
 
 /// Offsets from a member of an old generation are refused (KIP-447).

@@ -17,6 +17,7 @@ pub use super::transactional_offsets::{
 };
 use crate::proxy::Proxy;
 use crate::specs::setup::{client, read, topic};
+use crate::wait::within;
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -57,17 +58,13 @@ pub(super) async fn until_stable(
     client: &Client,
     topic: &TopicName,
     partition: i32,
-    within: Duration,
+    limit: Duration,
 ) {
-    let give_up_at = Instant::now() + within;
-    loop {
+    let is_stable = async || {
         let all = end(client, topic, partition, Isolation::ReadUncommitted).await;
-        if end(client, topic, partition, Isolation::ReadCommitted).await == all {
-            return;
-        }
-        assert!(Instant::now() < give_up_at, "a transaction stays open for {within:?}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        end(client, topic, partition, Isolation::ReadCommitted).await == all
+    };
+    within(limit).until_async("all transactions have ended", is_stable).await;
 }
 
 /// All values up to the end at this isolation level, and the position after them.

@@ -3,7 +3,7 @@
 
 use std::io::{Read as _, Write as _};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klog::record::{BatchBuilder, BatchOptions, BatchProducer};
 use klog::wire::Records;
@@ -15,6 +15,7 @@ use harness::raw::Raw;
 use harness::server::{Server, klog, klog_assert, stderr};
 use harness::shared_kafka;
 use harness::signal::{self, Signal};
+use harness::wait::within;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -59,12 +60,8 @@ fn json(line: &str) -> Vec<serde_json::Value> {
 }
 
 /// Waits until `seen` returns true.
-fn until(what: &str, mut seen: impl FnMut() -> bool) {
-    let give_up_at = Instant::now() + PATIENCE;
-    while !seen() {
-        assert!(Instant::now() < give_up_at, "timeout: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+fn until(what: &str, seen: impl FnMut() -> bool) {
+    within(PATIENCE).every(Duration::from_millis(100)).until(what, seen);
 }
 
 /// A running `klog produce` whose stdin stays open.

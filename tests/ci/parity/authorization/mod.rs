@@ -34,6 +34,7 @@ use harness::broker::Broker;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::Raw;
+use harness::wait::until;
 
 const CLIENT: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 const ADMIN: &str = "127.0.0.1";
@@ -147,12 +148,10 @@ impl Side {
             permission_type: 1,
             ..Default::default()
         };
-        let end = Instant::now() + harness::wait::PATIENCE;
         for node in std::iter::once(&mut self.admin).chain(&mut self.controller) {
-            while node.call(3, &wanted).resources.is_empty() == is_there {
-                assert!(Instant::now() < end, "a node does not learn of a changed ACL");
-                std::thread::sleep(Duration::from_millis(5));
-            }
+            until("each node learns of a changed ACL", || {
+                node.call(3, &wanted).resources.is_empty() != is_there
+            });
         }
     }
 

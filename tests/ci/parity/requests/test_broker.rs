@@ -1,7 +1,5 @@
 //! klog or Apache Kafka with the same topics and records, and their responses in a comparable form.
 
-use std::time::{Duration, Instant};
-
 use klog::base::TopicId;
 use klog::record::{BatchBuilder, BatchOptions};
 use klog::wire::Request;
@@ -11,6 +9,7 @@ use klog::wire::find_coordinator::FindCoordinatorRequest;
 
 use harness::broker::Broker;
 use harness::raw::{PRODUCE, Raw, produce_to};
+use harness::wait::until;
 
 /// The time of the first record in [`FULL`]. Each further record is 10 ms later.
 pub const FIRST_TIME: i64 = 1_700_000_000_000;
@@ -72,11 +71,7 @@ impl TestBroker {
     }
 
     fn wait_for(&mut self, mut is_there: impl FnMut(&mut Raw) -> bool) {
-        let end = Instant::now() + harness::wait::PATIENCE;
-        while !is_there(&mut self.raw) {
-            assert!(Instant::now() < end, "the broker does not get ready");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        until("the broker is ready", || is_there(&mut self.raw));
     }
 
     /// The topic's id on this broker.
