@@ -3,8 +3,6 @@
 
 use std::fs;
 use std::net::TcpStream;
-use std::process::{Child, Stdio};
-use std::time::{Duration, Instant};
 
 use klog::wire::describe_cluster::DescribeClusterRequest;
 use klog::wire::find_coordinator::FindCoordinatorRequest;
@@ -12,16 +10,18 @@ use klog::wire::metadata::{MetadataRequest, MetadataRequestTopic, MetadataRespon
 use tempfile::TempDir;
 
 use harness::checkout;
+use harness::node_process::NodeProcess;
 use harness::peers;
 use harness::ports::free_address;
 use harness::raw::Raw;
+use harness::wait::{ensure, until};
 
 const LISTENER_NOT_FOUND: i16 = 72;
 
 /// A broker with custom listeners.
 struct Node {
-    child: Child,
-    home: TempDir,
+    process: NodeProcess,
+    _home: TempDir,
 }
 
 impl Node {
@@ -61,28 +61,9 @@ impl Node {
                 kafka
             }
         };
-        let log = || fs::File::options().create(true).append(true).open(home.path().join("log"));
-        let (out, err) = (log().expect("a log"), log().expect("a log"));
-        let child = command.stdin(Stdio::null()).stdout(out).stderr(err).spawn();
-        let mut node = Node { child: child.expect("the broker starts"), home };
-        let end = Instant::now() + harness::wait::PATIENCE;
-        while TcpStream::connect(address).is_err() {
-            let ended = node.child.try_wait().expect("a child can be waited for");
-            assert!(ended.is_none() && Instant::now() < end, "no broker: {}", node.log());
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        node
-    }
-
-    fn log(&self) -> String {
-        fs::read_to_string(self.home.path().join("log")).unwrap_or_default()
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
+        let mut process = NodeProcess::logging(&mut command, &home.path().join("log"));
+        process.until_listening(address);
+        Node { process, _home: home }
     }
 }
 
@@ -105,24 +86,19 @@ fn addresses_for(address: &str) -> Vec<String> {
     let cluster = raw.call(1, &DescribeClusterRequest::default());
     named.extend(cluster.brokers.iter().map(|broker| format!("{}:{}", broker.host, broker.port)));
     for version in [2, 4] {
-        let end = Instant::now() + harness::wait::PATIENCE;
         let (key, coordinator_keys) = match version {
             2 => ("group".into(), vec![]),
             _ => ("".into(), vec!["group".into()]),
         };
         let find = FindCoordinatorRequest { key, coordinator_keys, ..Default::default() };
-        named.push(loop {
+        named.push(until("a coordinator is found", || {
             let found = raw.call(version, &find);
             let (code, host, port) = match found.coordinators.first() {
                 Some(first) => (first.error_code, &first.host, first.port),
                 None => (found.error_code, &found.host, found.port),
             };
-            if code == 0 {
-                break format!("{host}:{port}");
-            }
-            assert!(Instant::now() < end, "no coordinator: {found:?}");
-            std::thread::sleep(Duration::from_millis(50));
-        });
+            ensure(code == 0, code).map(|()| format!("{host}:{port}"))
+        }));
     }
     named
 }
@@ -158,11 +134,9 @@ fn listener_at_all_addresses_accepts_both_families() {
     for host in &hosts[..if has_ipv6 { 2 } else { 1 }] {
         for port in [&a, &b] {
             // Kafka opens one listener after the other.
-            let end = Instant::now() + harness::wait::PATIENCE;
-            while TcpStream::connect(format!("{host}:{port}")).is_err() {
-                assert!(Instant::now() < end, "nobody listens at {host}:{port}");
-                std::thread::sleep(Duration::from_millis(20));
-            }
+            until(&format!("{host}:{port} is open"), || {
+                TcpStream::connect(format!("{host}:{port}"))
+            });
         }
     }
 }
@@ -180,6 +154,6 @@ fn listener_without_an_advertised_address_names_no_broker() {
     assert!(answer.brokers.is_empty(), "{answer:?}");
     let partition = &answer.topics[0].partitions[0];
     assert_eq!((partition.error_code, partition.leader_id), (LISTENER_NOT_FOUND, -1));
-    let says_so = node.log().contains("advertised.listeners has no address for it");
-    assert!(Node::is_kafka() || says_so, "{}", node.log());
+    let says_so = node.process.log().contains("advertised.listeners has no address for it");
+    assert!(Node::is_kafka() || says_so, "{}", node.process.log());
 }

@@ -16,6 +16,7 @@ use rdkafka::producer::{BaseRecord, DeliveryResult, Producer, ProducerContext, T
 use crate::clients::librdkafka::{self, Admin};
 use crate::history::{Promise, RecordLocation};
 use crate::records::Record;
+use crate::wait::within;
 
 const DEADLINE: Duration = Duration::from_secs(120);
 
@@ -64,7 +65,7 @@ impl Target {
 }
 
 /// A producer that sends numbered records until it is stopped.
-pub struct Load {
+pub struct LibrdkafkaLoad {
     stop: Arc<AtomicBool>,
     reports: DeliveryReports,
     sender: thread::JoinHandle<()>,
@@ -102,10 +103,10 @@ impl ProducerContext for DeliveryReports {
     }
 }
 
-impl Load {
+impl LibrdkafkaLoad {
     /// Sends about 10,000 records per second, if the queue has room.
-    pub fn start(address: &str, target: &Target, settings: &[(&str, &str)]) -> Load {
-        Load::paced(address, target, settings, Duration::from_millis(5))
+    pub fn start(address: &str, target: &Target, settings: &[(&str, &str)]) -> LibrdkafkaLoad {
+        LibrdkafkaLoad::paced(address, target, settings, Duration::from_millis(5))
     }
 
     /// Sends 50 records, and again after each pause.
@@ -114,7 +115,7 @@ impl Load {
         target: &Target,
         settings: &[(&str, &str)],
         pause: Duration,
-    ) -> Load {
+    ) -> LibrdkafkaLoad {
         let mut config = librdkafka::config(address);
         config.set("linger.ms", "2").set("queue.buffering.max.messages", "5000");
         config.set("reconnect.backoff.ms", "10").set("reconnect.backoff.max.ms", "100");
@@ -128,7 +129,7 @@ impl Load {
         let stop = Arc::new(AtomicBool::new(false));
         let (stopped, target) = (Arc::clone(&stop), target.clone());
         let sender = thread::spawn(move || send_until(&stopped, &producer, &target, pause));
-        Load { stop, reports, sender }
+        LibrdkafkaLoad { stop, reports, sender }
     }
 
     /// The acknowledged records so far, with their times.
@@ -142,11 +143,9 @@ impl Load {
 
     /// Waits for 300 more acknowledgements.
     pub fn wait_for_progress(&self) {
-        let (before, end) = (self.count(), Instant::now() + DEADLINE);
-        while self.count() < before + 300 {
-            assert!(Instant::now() < end, "nothing is acknowledged any more; {before} were");
-            thread::sleep(Duration::from_millis(2));
-        }
+        let wanted = self.count() + 300;
+        let wait = within(DEADLINE).every(Duration::from_millis(2));
+        wait.until(&format!("{wanted} records are acknowledged"), || self.count() >= wanted);
     }
 
     /// Stops the producer and waits for all records. Returns the acknowledged records and the

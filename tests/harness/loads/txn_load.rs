@@ -12,6 +12,7 @@ use crate::clients::transactor::{Client, Isolation, Transactor};
 use crate::clients::transformer::Stage;
 use crate::loads::txn_history::{End, Seen, faults, seen};
 use crate::records::Record;
+use crate::wait::{ensure, within};
 
 const KEYS_PER_PARTITION: i32 = 5;
 /// The maximum number of records in the chain.
@@ -21,7 +22,7 @@ const STABLE_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Writes numbered records of many keys to the first stage's source, and reads the committed
 /// records of the last stage's target.
-pub struct Load {
+pub struct ChainLoad {
     stages: Vec<Stage>,
     address: String,
     producer: ThreadedProducer<MustDeliver>,
@@ -31,23 +32,23 @@ pub struct Load {
     pub seen: Vec<Seen>,
 }
 
-impl Load {
+impl ChainLoad {
     /// Creates the topics of all stages.
-    pub fn through(broker: &Broker, stages: &[Stage]) -> Load {
+    pub fn through(broker: &Broker, stages: &[Stage]) -> ChainLoad {
         let partitions = stages[0].partitions;
         let admin = Admin::new(broker.address());
         admin.create(&stages[0].source, partitions, &[]);
         stages.iter().for_each(|stage| admin.create(&stage.target, partitions, &[]));
-        Load::new(broker.address(), stages)
+        ChainLoad::new(broker.address(), stages)
     }
 
-    /// Like [`Load::through`], with topics that exist.
-    pub fn new(address: &str, stages: &[Stage]) -> Load {
+    /// Like [`ChainLoad::through`], with topics that exist.
+    pub fn new(address: &str, stages: &[Stage]) -> ChainLoad {
         let mut settings = config(address);
         settings.set("isolation.level", "read_committed").set("fetch.wait.max.ms", "50");
         settings.set("reconnect.backoff.max.ms", "100");
         let last = &stages[stages.len() - 1].target;
-        Load {
+        ChainLoad {
             producer: librdkafka::producer(address, "none"),
             consumer: librdkafka::consumer(&settings, last, stages[0].partitions),
             address: address.to_owned(),
@@ -168,14 +169,9 @@ fn ends(address: &str, topic: &str, partitions: i32) -> Vec<End> {
 
 /// Waits until no transaction is open in a topic.
 pub fn until_stable(address: &str, topic: &str, partitions: i32) {
-    let deadline = Instant::now() + 2 * STABLE_DEADLINE;
-    loop {
+    within(2 * STABLE_DEADLINE).until("all transactions have ended", || {
         let mut ends = ends(address, topic, partitions);
         ends.retain(|end| end.stable != end.last);
-        if ends.is_empty() {
-            return;
-        }
-        assert!(Instant::now() < deadline, "transactions stay open: {ends:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+        ensure(ends.is_empty(), ends)
+    });
 }

@@ -15,6 +15,7 @@ use rdkafka::producer::{BaseRecord, DefaultProducerContext, Producer, ThreadedPr
 
 use crate::clients::librdkafka::{self, config};
 use crate::loads::txn_load::until_stable;
+use crate::wait::within;
 
 /// Handles delivery reports on its own thread; a commit waits for them.
 type Transactional = ThreadedProducer<DefaultProducerContext>;
@@ -41,14 +42,19 @@ pub enum Outcome {
 pub type Done = (String, usize, Outcome);
 
 /// Producers that commit and abort until they are stopped.
-pub struct Load {
+pub struct TransactionLoad {
     stop: Arc<AtomicBool>,
     committed: Arc<AtomicUsize>,
     workers: Vec<thread::JoinHandle<Vec<Done>>>,
 }
 
-impl Load {
-    pub fn start(address: &str, topic: &'static str, partitions: i32, chance: &mut StdRng) -> Load {
+impl TransactionLoad {
+    pub fn start(
+        address: &str,
+        topic: &'static str,
+        partitions: i32,
+        chance: &mut StdRng,
+    ) -> TransactionLoad {
         let (stop, committed) = (Arc::<AtomicBool>::default(), Arc::<AtomicUsize>::default());
         let worker = |id: u64| {
             let (stop, committed) = (Arc::clone(&stop), Arc::clone(&committed));
@@ -57,15 +63,14 @@ impl Load {
             thread::spawn(move || worker.work(&stop, &committed))
         };
         let workers = (0..WORKERS).map(worker).collect();
-        Load { stop, committed, workers }
+        TransactionLoad { stop, committed, workers }
     }
 
     pub fn wait_for_progress(&self) {
-        let (before, end) = (self.committed.load(Ordering::Relaxed), Instant::now() + DEADLINE);
-        while self.committed.load(Ordering::Relaxed) < before + 20 {
-            assert!(Instant::now() < end, "nothing is committed any more; {before} were");
-            thread::sleep(Duration::from_millis(2));
-        }
+        let count = || self.committed.load(Ordering::Relaxed);
+        let wanted = count() + 20;
+        let wait = within(DEADLINE).every(Duration::from_millis(2));
+        wait.until(&format!("{wanted} transactions are committed"), || count() >= wanted);
     }
 
     pub fn finish(self) -> Vec<Done> {
