@@ -19,7 +19,7 @@ const MAX_TAILS: usize = 1024;
 
 /// An open file. It keeps what is written only while somebody reads near its end.
 #[derive(Debug)]
-pub struct FileWithTail {
+pub(crate) struct FileWithTail {
     file: Arc<dyn DiskFile>,
     tail: Mutex<Tail>,
     /// The number of files that keep a tail.
@@ -37,7 +37,7 @@ struct Tail {
 }
 
 impl FileWithTail {
-    pub fn new(file: Arc<dyn DiskFile>, tails: Arc<AtomicUsize>) -> FileWithTail {
+    pub(crate) fn new(file: Arc<dyn DiskFile>, tails: Arc<AtomicUsize>) -> FileWithTail {
         FileWithTail { file, tail: Mutex::default(), tails }
     }
 

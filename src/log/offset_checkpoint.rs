@@ -9,7 +9,7 @@ use klog_os::Disk;
 
 /// A checkpoint file that this process writes.
 #[derive(Debug)]
-pub struct OffsetCheckpoint {
+pub(crate) struct OffsetCheckpoint {
     path: PathBuf,
     offsets: PartitionOffsets,
     /// A failed write may have replaced the file, and its offsets may differ from `offsets`.
@@ -18,17 +18,17 @@ pub struct OffsetCheckpoint {
 
 impl OffsetCheckpoint {
     /// `offsets` is the content of the file.
-    pub fn new(path: PathBuf, offsets: PartitionOffsets) -> OffsetCheckpoint {
+    pub(crate) fn new(path: PathBuf, offsets: PartitionOffsets) -> OffsetCheckpoint {
         OffsetCheckpoint { path, offsets, is_unsure: false }
     }
 
     /// The offset of a partition in the last successful write.
-    pub fn get(&self, partition: &TopicPartition) -> Option<Offset> {
+    pub(crate) fn get(&self, partition: &TopicPartition) -> Option<Offset> {
         self.offsets.get(partition).copied()
     }
 
     /// Whether the file certainly has these offsets.
-    pub fn has(&self, offsets: &PartitionOffsets) -> bool {
+    pub(crate) fn has(&self, offsets: &PartitionOffsets) -> bool {
         !self.is_unsure && self.offsets == *offsets
     }
 
@@ -36,7 +36,7 @@ impl OffsetCheckpoint {
     ///
     /// # Errors
     /// The file has its old content or the new one; the old one if there is no room.
-    pub fn write(
+    pub(crate) fn write(
         &mut self,
         disk: &dyn Disk,
         offsets: PartitionOffsets,
@@ -48,7 +48,7 @@ impl OffsetCheckpoint {
     }
 
     /// Sets the offsets of some partitions, durably.
-    pub fn extend(
+    pub(crate) fn extend(
         &mut self,
         disk: &dyn Disk,
         offsets: impl Iterator<Item = (TopicPartition, Offset)>,
@@ -60,7 +60,7 @@ impl OffsetCheckpoint {
     ///
     /// # Errors
     /// As [`OffsetCheckpoint::write`].
-    pub fn lower(
+    pub(crate) fn lower(
         &mut self,
         disk: &dyn Disk,
         partition: &TopicPartition,
@@ -80,7 +80,7 @@ impl OffsetCheckpoint {
     ///
     /// # Errors
     /// As [`OffsetCheckpoint::write`].
-    pub fn remove(
+    pub(crate) fn remove(
         &mut self,
         disk: &dyn Disk,
         partition: &TopicPartition,

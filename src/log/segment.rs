@@ -11,13 +11,14 @@ use super::file_names::{INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_S
 use super::index::{Index, OffsetEntry, TimeEntry};
 use super::index::{TxnIndexEntry, TxnIndexState};
 use super::scan::{FileBatch, HeaderScan};
-pub use super::timestamps::{BatchSummary, LargestTimestamp, TimestampOffset};
+pub use super::timestamps::LargestTimestamp;
+pub(crate) use super::timestamps::{BatchSummary, TimestampOffset};
 use klog_base::Millis;
 use klog_os::{Disk, DiskFile, FileSlice};
 
 /// A segment of a log.
 #[derive(Debug)]
-pub struct Segment {
+pub(crate) struct Segment {
     /// The base offset: the first one that the segment can contain.
     pub base: i64,
     /// Size of the batches in bytes.
@@ -57,12 +58,12 @@ const SPARSE_BATCHES: u32 = 100;
 
 impl Segment {
     /// An empty segment. The first write creates its files.
-    pub fn empty(folder: &Path, base: i64) -> Segment {
+    pub(crate) fn empty(folder: &Path, base: i64) -> Segment {
         Segment::with_suffix(folder, base, "")
     }
 
     /// An empty segment whose file names end in `end`. It will replace another one.
-    pub fn with_suffix(folder: &Path, base: i64, end: &str) -> Segment {
+    pub(crate) fn with_suffix(folder: &Path, base: i64, end: &str) -> Segment {
         let path = |suffix: &str| path_in(folder, base, &format!("{suffix}{end}"));
         Segment {
             base,
@@ -87,7 +88,7 @@ impl Segment {
     }
 
     /// This segment, sealed, after its files were renamed to their final names.
-    pub fn after_rename(&self, folder: &Path) -> Segment {
+    pub(crate) fn after_rename(&self, folder: &Path) -> Segment {
         let names = Segment::empty(folder, self.base);
         Segment {
             size: self.size,
@@ -102,7 +103,7 @@ impl Segment {
     }
 
     /// Call this after the folder of the segment's files was renamed.
-    pub fn set_folder(&mut self, folder: &Path) {
+    pub(crate) fn set_folder(&mut self, folder: &Path) {
         let path = |suffix: &str| path_in(folder, self.base, suffix);
         (self.path, self.shortcut) = (path(LOG_SUFFIX).into(), FileShortcut::default());
         self.offset_index.set_path(path(INDEX_SUFFIX));
@@ -111,13 +112,13 @@ impl Segment {
     }
 
     /// Marks the indexes as loaded from disk and unverified.
-    pub fn mark_indexes_unverified(&mut self) {
+    pub(crate) fn mark_indexes_unverified(&mut self) {
         self.max_timestamp_is_verified = false;
         self.index_is_complete = false;
     }
 
     /// Takes the indexes of `fresh`, which were rebuilt from all batches of this segment.
-    pub fn replace_indexes(&mut self, fresh: Segment) {
+    pub(crate) fn replace_indexes(&mut self, fresh: Segment) {
         (self.offset_index, self.time_index) = (fresh.offset_index, fresh.time_index);
         (self.max_timestamp, self.bytes_since_index_entry) =
             (fresh.max_timestamp, fresh.bytes_since_index_entry);
@@ -126,12 +127,12 @@ impl Segment {
     }
 
     /// The path of the `.log` file.
-    pub fn path(&self) -> &Arc<Path> {
+    pub(crate) fn path(&self) -> &Arc<Path> {
         &self.path
     }
 
     /// The open `.log` file.
-    pub fn file(&self, files: &FileCache) -> Result<Arc<dyn DiskFile>, StorageError> {
+    pub(crate) fn file(&self, files: &FileCache) -> Result<Arc<dyn DiskFile>, StorageError> {
         files.get_by(&self.shortcut, &self.path)
     }
 
@@ -139,7 +140,7 @@ impl Segment {
     ///
     /// # Errors
     /// The error of the write, and whether undoing it failed too.
-    pub fn append(
+    pub(crate) fn append(
         &mut self,
         files: &FileCache,
         parts: &mut [IoSlice<'_>],
@@ -159,7 +160,7 @@ impl Segment {
 
     /// Adds a batch at `position` to the size, the largest timestamp and, if due, the indexes
     /// (Kafka's `LogSegment.append`).
-    pub fn note(&mut self, position: u64, size: usize, batch: BatchSummary, interval: u32) {
+    pub(crate) fn note(&mut self, position: u64, size: usize, batch: BatchSummary, interval: u32) {
         self.first_timestamp.get_or_insert(batch.timestamp);
         if batch.timestamp > self.max_timestamp.timestamp {
             self.max_timestamp =
@@ -184,7 +185,7 @@ impl Segment {
     }
 
     /// Writes the index entries that are not in the files yet.
-    pub fn write_indexes(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn write_indexes(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         self.txn_index.write_any(disk)?;
         self.offset_index.write(disk)?;
         self.time_index.write(disk)
@@ -192,7 +193,7 @@ impl Segment {
 
     /// Completes the index files for sealing: the largest timestamp gets an entry. The segment can
     /// still be appended to.
-    pub fn finish(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn finish(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         self.push_time();
         self.write_indexes(disk)
     }
@@ -201,7 +202,7 @@ impl Segment {
     ///
     /// # Errors
     /// A failed fsync is final for the log directory.
-    pub fn sync(&self, files: &FileCache, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn sync(&self, files: &FileCache, disk: &dyn Disk) -> Result<(), StorageError> {
         let file = self.file(files)?;
         file.sync_data().map_err(StorageError::at("fdatasync", &*self.path))?;
         self.txn_index.sync_any(disk)?;
@@ -209,7 +210,7 @@ impl Segment {
         self.time_index.sync(disk)
     }
 
-    pub fn index_paths(&self) -> [PathBuf; 3] {
+    pub(crate) fn index_paths(&self) -> [PathBuf; 3] {
         [self.txn_index.path(), self.time_index.path(), self.offset_index.path()]
             .map(Path::to_path_buf)
     }
@@ -219,7 +220,7 @@ impl Segment {
     ///
     /// # Errors
     /// As [`HeaderScan::next`], for the remaining batches.
-    pub fn forget_from(
+    pub(crate) fn forget_from(
         &mut self,
         files: &FileCache,
         disk: &dyn Disk,
@@ -283,7 +284,7 @@ impl Segment {
     }
 
     /// Closes a finished segment to appends and drops its index entries from memory.
-    pub fn seal(&mut self) {
+    pub(crate) fn seal(&mut self) {
         self.offset_index.drop_entries();
         self.time_index.drop_entries();
         self.txn_index.drop_entries();
@@ -291,7 +292,7 @@ impl Segment {
 
     /// Seals a segment after recovery. The next start trusts the index files, so they are replaced
     /// atomically.
-    pub fn seal_recovered(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn seal_recovered(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         self.push_time();
         self.time_index.replace(disk)?;
         self.offset_index.replace(disk)?;
@@ -300,7 +301,7 @@ impl Segment {
     }
 
     /// The last entry of the offset index at or below `offset`.
-    pub fn lookup(
+    pub(crate) fn lookup(
         &self,
         disk: &dyn Disk,
         offset: i64,
@@ -312,7 +313,7 @@ impl Segment {
 
     /// Truncates the index files, durably, to the entries in memory. The others describe batches
     /// that are gone.
-    pub fn truncate_indexes(&self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn truncate_indexes(&self, disk: &dyn Disk) -> Result<(), StorageError> {
         self.offset_index.truncate_file(disk)?;
         self.time_index.truncate_file(disk)?;
         self.txn_index.truncate_file(disk)
@@ -322,7 +323,7 @@ impl Segment {
     ///
     /// # Errors
     /// As [`HeaderScan::next`]; `BadIndex` if the index leads to no batch, or to a later one.
-    pub fn find(
+    pub(crate) fn find(
         &self,
         files: &FileCache,
         disk: &dyn Disk,
@@ -335,7 +336,7 @@ impl Segment {
     ///
     /// # Errors
     /// As [`Segment::find`].
-    pub fn find_below(
+    pub(crate) fn find_below(
         &self,
         files: &FileCache,
         disk: &dyn Disk,
@@ -363,7 +364,7 @@ impl Segment {
     ///
     /// # Errors
     /// As [`HeaderScan::next`].
-    pub fn find_without_index(
+    pub(crate) fn find_without_index(
         &self,
         files: &FileCache,
         offset: i64,
@@ -406,7 +407,7 @@ impl Segment {
     ///
     /// # Errors
     /// As [`Segment::find`].
-    pub fn boundary(
+    pub(crate) fn boundary(
         &self,
         files: &FileCache,
         disk: &dyn Disk,
@@ -433,12 +434,16 @@ impl Segment {
     }
 
     /// A scan from `position` on, where a batch must begin.
-    pub fn scan(&self, files: &FileCache, position: u64) -> Result<HeaderScan<'_>, StorageError> {
+    pub(crate) fn scan(
+        &self,
+        files: &FileCache,
+        position: u64,
+    ) -> Result<HeaderScan<'_>, StorageError> {
         Ok(HeaderScan::new(self.file(files)?, &self.path, position, self.size))
     }
 
     /// The bytes from `start` to `end`.
-    pub fn slice(
+    pub(crate) fn slice(
         &self,
         files: &FileCache,
         start: u64,
@@ -453,7 +458,7 @@ impl Segment {
     /// # Errors
     /// As [`Segment::find`]; `BadIndex` also if the time index names a batch with another
     /// timestamp.
-    pub fn position_for_time(
+    pub(crate) fn position_for_time(
         &self,
         files: &FileCache,
         disk: &dyn Disk,

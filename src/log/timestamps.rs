@@ -7,7 +7,7 @@ use klog_base::Millis;
 
 /// The largest timestamp in a segment, and its offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TimestampOffset {
+pub(crate) struct TimestampOffset {
     /// -1 if no record has a timestamp.
     pub timestamp: i64,
     /// The last offset of the batch with this timestamp. In files of other writers, any offset of
@@ -43,7 +43,7 @@ impl LargestTimestamp {
 impl Segment {
     /// The largest timestamp, or the modification time of the file if no record has a timestamp, as
     /// in Kafka. `None` for a file from 1970, as archives and copies may leave it.
-    pub fn largest_timestamp(
+    pub(crate) fn largest_timestamp(
         &self,
         files: &FileCache,
     ) -> Result<Option<LargestTimestamp>, StorageError> {
@@ -54,7 +54,7 @@ impl Segment {
     }
 
     /// `None` for a file from 1970.
-    pub fn modification_time(
+    pub(crate) fn modification_time(
         &self,
         files: &FileCache,
     ) -> Result<Option<LargestTimestamp>, StorageError> {
@@ -67,7 +67,10 @@ impl Segment {
     ///
     /// # Errors
     /// As [`HeaderScan::next`].
-    pub fn first_batch_time(&mut self, files: &FileCache) -> Result<Option<Millis>, ReadError> {
+    pub(crate) fn first_batch_time(
+        &mut self,
+        files: &FileCache,
+    ) -> Result<Option<Millis>, ReadError> {
         if self.first_timestamp.is_none() && self.size > 0 {
             let first = self.scan(files, 0)?.next()?;
             let header = first.and_then(|found| found.header);

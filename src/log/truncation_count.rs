@@ -6,16 +6,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The number of truncations of a log.
 #[derive(Debug, Default)]
-pub struct TruncationCount(Arc<AtomicU64>);
+pub(crate) struct TruncationCount(Arc<AtomicU64>);
 
 impl TruncationCount {
     /// Call this before a truncation changes any file.
-    pub fn increment(&self) {
+    pub(crate) fn increment(&self) {
         self.0.fetch_add(1, Ordering::SeqCst);
     }
 
     /// The count for a plan.
-    pub fn seen(&self) -> SeenTruncations {
+    pub(crate) fn seen(&self) -> SeenTruncations {
         SeenTruncations { count: self.0.clone(), seen: self.0.load(Ordering::SeqCst) }
     }
 }

@@ -12,7 +12,7 @@ use klog_os::{Disk, OpenMode};
 
 /// Counts changes of file names in a folder. `synced` is the last change that is on disk.
 #[derive(Debug, Default)]
-pub struct UnsyncedNames {
+pub(crate) struct UnsyncedNames {
     changed: u64,
     /// The last change that needs more than a sync of the folder.
     whole: u64,
@@ -21,19 +21,19 @@ pub struct UnsyncedNames {
 
 impl UnsyncedNames {
     /// Call this after a file was created, renamed or removed.
-    pub fn change(&mut self) {
+    pub(crate) fn change(&mut self) {
         self.changed += 1;
     }
 
     /// Call this after the folder itself was created, or a small file in it was written without a
     /// sync.
-    pub fn change_whole(&mut self) {
+    pub(crate) fn change_whole(&mut self) {
         self.change();
         self.whole = self.changed;
     }
 
     /// The sync that makes all changes durable; `None` if they are.
-    pub fn pending(&self) -> Option<NameSync> {
+    pub(crate) fn pending(&self) -> Option<NameSync> {
         let synced = self.synced.load(Ordering::Acquire);
         let whole = self.whole > synced;
         (self.changed > synced).then(|| NameSync {
@@ -45,7 +45,7 @@ impl UnsyncedNames {
 
     /// # Errors
     /// A failed fsync is final for the log directory.
-    pub fn sync(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
+    pub(crate) fn sync(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
         self.pending().map_or(Ok(()), |pending| pending.sync(disk, folder))
     }
 
@@ -53,7 +53,7 @@ impl UnsyncedNames {
     ///
     /// # Errors
     /// As [`UnsyncedNames::sync`].
-    pub fn sync_whole(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
+    pub(crate) fn sync_whole(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
         let pending = self.pending().filter(|pending| pending.whole);
         pending.map_or(Ok(()), |pending| pending.sync(disk, folder))
     }
@@ -61,7 +61,7 @@ impl UnsyncedNames {
 
 /// A sync of the file names in a folder.
 #[derive(Debug)]
-pub struct NameSync {
+pub(crate) struct NameSync {
     upto: u64,
     whole: bool,
     synced: Arc<AtomicU64>,
@@ -72,7 +72,7 @@ impl NameSync {
     ///
     /// # Errors
     /// A failed fsync is final for the log directory.
-    pub fn sync(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
+    pub(crate) fn sync(&self, disk: &dyn Disk, folder: &Path) -> Result<(), StorageError> {
         let sync = |folder: &Path| disk.sync_dir(folder).map_err(StorageError::at("fsync", folder));
         if self.whole {
             for name in [PARTITION_METADATA, LEADER_EPOCH_CHECKPOINT] {
@@ -86,7 +86,7 @@ impl NameSync {
     }
 
     /// Call this after the names were synced in another way.
-    pub fn are_synced(&self) {
+    pub(crate) fn are_synced(&self) {
         self.synced.fetch_max(self.upto, Ordering::AcqRel);
     }
 }

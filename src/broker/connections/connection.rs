@@ -34,7 +34,7 @@ const HEAVY_BYTES: usize = 128 << 10;
 const HEAVY_PRODUCE_BYTES: usize = 4 << 20;
 
 /// Serves a connection until it ends or the broker stops.
-pub async fn serve(service: Arc<impl Service>, mut connection: Connection, seat: Seat) {
+pub(crate) async fn serve(service: Arc<impl Service>, mut connection: Connection, seat: Seat) {
     let server = service.server();
     let peer = connection.peer();
     tracing::debug!(%peer, "connected");

@@ -10,7 +10,7 @@ use klog_os::Chunk;
 use klog_wire::{DecodeError, EncodeError};
 
 /// A response that is not there yet.
-pub type PendingResponse = Pin<Box<dyn Future<Output = Result<Vec<Chunk>, Refusal>> + Send>>;
+pub(crate) type PendingResponse = Pin<Box<dyn Future<Output = Result<Vec<Chunk>, Refusal>> + Send>>;
 
 /// The result of dispatching a frame.
 pub enum Dispatched {
@@ -27,10 +27,10 @@ pub enum Dispatched {
 }
 
 /// A request that waits for another broker.
-pub type BlockedRequest = Pin<Box<dyn Future<Output = Result<Dispatched, Refusal>> + Send>>;
+pub(crate) type BlockedRequest = Pin<Box<dyn Future<Output = Result<Dispatched, Refusal>> + Send>>;
 
 /// The part of a heavy request that is still to be served.
-pub type HeavyJob = Box<dyn FnOnce() -> Result<Dispatched, Refusal> + Send>;
+pub(crate) type HeavyJob = Box<dyn FnOnce() -> Result<Dispatched, Refusal> + Send>;
 
 /// The reason why the broker closes a connection instead of answering a request.
 #[derive(Debug, thiserror::Error)]

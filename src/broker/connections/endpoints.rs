@@ -66,7 +66,7 @@ pub fn controller_endpoint(config: &BrokerConfig, bound: SocketAddr) -> Option<B
 }
 
 /// The host under which other nodes know a listener for controllers.
-pub fn controller_host<'a>(config: &'a BrokerConfig, listener: &'a Address) -> &'a str {
+pub(crate) fn controller_host<'a>(config: &'a BrokerConfig, listener: &'a Address) -> &'a str {
     let advertised = config.advertised_controllers.iter().find(|at| at.name == listener.name);
     let as_voter = config.quorum.voters.iter().filter(|(id, ..)| *id == config.node_id);
     let for_clients = config.advertised_listeners.iter().map(|at| &at.host);

@@ -117,7 +117,7 @@ impl RequestStats {
     }
 
     /// Notes when a request arrived, and its size.
-    pub fn start_request(frame: &[u8]) -> RequestStart {
+    pub(crate) fn start_request(frame: &[u8]) -> RequestStart {
         let key = frame.first_chunk().map_or(-1, |key| i16::from_be_bytes(*key));
         // A request with an unknown key is refused, and never counted as answered.
         let key = usize::try_from(key).unwrap_or(0).min(KEYS - 1);
@@ -125,7 +125,7 @@ impl RequestStats {
     }
 
     /// Counts an answered request. `bytes` is 0 for a request without a response.
-    pub fn count_answered(&self, start: RequestStart, duration: Duration, bytes: usize) {
+    pub(crate) fn count_answered(&self, start: RequestStart, duration: Duration, bytes: usize) {
         let api = &self.apis.here().0[start.key];
         api.durations.note(duration);
         api.request_bytes.add(start.bytes as u64);
@@ -144,7 +144,7 @@ impl RequestStats {
     }
 
     /// Counts an error code in a response.
-    pub fn count_error(&self, key: i16, code: i16) {
+    pub(crate) fn count_error(&self, key: i16, code: i16) {
         if code != 0 {
             let key = usize::try_from(key).unwrap_or(0).min(KEYS - 1);
             let code = usize::try_from(code + 1).unwrap_or(0).min(CODES - 1);
@@ -153,7 +153,7 @@ impl RequestStats {
     }
 
     /// Counts a connection that ended.
-    pub fn count_closed(&self, reason: CloseReason) {
+    pub(crate) fn count_closed(&self, reason: CloseReason) {
         self.closed[reason as usize].bump();
     }
 

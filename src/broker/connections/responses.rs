@@ -54,7 +54,7 @@ struct Sending<'a> {
     bytes: usize,
 }
 
-pub struct Responses<'a> {
+pub(crate) struct Responses<'a> {
     server: &'a Server,
     /// `None` after a failure.
     connection: Option<Arc<Connection>>,
@@ -68,19 +68,26 @@ pub struct Responses<'a> {
 }
 
 impl<'a> Responses<'a> {
-    pub fn new(server: &'a Server, connection: Arc<Connection>, stop: StopSignal) -> Responses<'a> {
+    pub(crate) fn new(
+        server: &'a Server,
+        connection: Arc<Connection>,
+        stop: StopSignal,
+    ) -> Responses<'a> {
         let (connection, queue) = (Some(connection), VecDeque::new());
         Responses { server, connection, throttle: None, queue, sending: None, bytes: 0, stop }
     }
 
     /// Whether a response is partly sent.
-    pub fn is_sending(&self) -> bool {
+    pub(crate) fn is_sending(&self) -> bool {
         self.sending.is_some()
     }
 
     /// Moves the socket and the pending responses to the event loop on which the task has arrived.
     /// No response may be partly sent. `None` if the connection has failed.
-    pub async fn move_here(&mut self, connection: Arc<Connection>) -> Option<Arc<Connection>> {
+    pub(crate) async fn move_here(
+        &mut self,
+        connection: Arc<Connection>,
+    ) -> Option<Arc<Connection>> {
         self.connection.take()?;
         let connection = Arc::into_inner(connection).expect("no response is partly sent");
         let peer = connection.peer();
@@ -92,13 +99,13 @@ impl<'a> Responses<'a> {
         self.connection.clone()
     }
 
-    pub async fn add_ready(&mut self, chunks: Vec<Chunk>) {
+    pub(crate) async fn add_ready(&mut self, chunks: Vec<Chunk>) {
         let bytes = memory_size(&chunks);
         self.add(Queued { response: Response::Ready(chunks), bytes }).await;
     }
 
     /// `bytes` is the length of the request.
-    pub async fn add_pending(
+    pub(crate) async fn add_pending(
         &mut self,
         response: PendingResponse,
         parked: ParkedRequest,
@@ -123,7 +130,10 @@ impl<'a> Responses<'a> {
 
     /// Runs `work` to its end. The connection's task waits only here, in [`Responses::while_open`]
     /// and in [`Responses::finish`]: any other wait would hold back the responses.
-    pub fn beside<F: Future + Unpin>(&mut self, mut work: F) -> impl Future<Output = F::Output> {
+    pub(crate) fn beside<F: Future + Unpin>(
+        &mut self,
+        mut work: F,
+    ) -> impl Future<Output = F::Output> {
         let mut has_waited = false;
         poll_fn(move |context| {
             if std::mem::replace(&mut has_waited, true) {
@@ -136,7 +146,7 @@ impl<'a> Responses<'a> {
     /// Runs `work` once there is room for another request. A connection therefore holds at most
     /// its limit, one request, and the growth of responses that are larger than their requests.
     /// `None` if the connection fails or the server closes first.
-    pub fn while_open<F: Future + Unpin>(
+    pub(crate) fn while_open<F: Future + Unpin>(
         &mut self,
         mut work: F,
     ) -> impl Future<Output = Option<F::Output>> {
@@ -155,7 +165,7 @@ impl<'a> Responses<'a> {
 
     /// Sends the remaining responses. A request runs to its end even if its client has left, except
     /// for a parked fetch: it could hold the connection for days.
-    pub async fn finish(&mut self) {
+    pub(crate) async fn finish(&mut self) {
         let mut linger = Some(Deadline::after(FETCH_LINGER));
         poll_fn(|context| {
             // Parked fetches rely on this wake-up when the node stops.

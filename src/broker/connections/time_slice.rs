@@ -14,20 +14,20 @@ const TIME_SLICE: Duration = Duration::from_micros(50);
 /// buffer or socket need no waiting, so without time slices a flood of them would hold up all other
 /// connections of the thread.
 #[derive(Debug)]
-pub struct TimeSlice {
+pub(crate) struct TimeSlice {
     start: Instant,
     has_waited: bool,
 }
 
 impl TimeSlice {
     /// Starts a time slice.
-    pub fn start(now: Instant) -> TimeSlice {
+    pub(crate) fn start(now: Instant) -> TimeSlice {
         TimeSlice { start: now, has_waited: false }
     }
 
     /// Runs `work`. If it has to wait, others are served meanwhile, and the next time slice starts
     /// after the wait.
-    pub async fn run<F: Future>(&mut self, work: F) -> F::Output {
+    pub(crate) async fn run<F: Future>(&mut self, work: F) -> F::Output {
         let mut work = pin!(work);
         poll_fn(|context| {
             let poll = work.as_mut().poll(context);
@@ -38,7 +38,7 @@ impl TimeSlice {
     }
 
     /// Yields to other connections if the time slice is over.
-    pub async fn yield_if_over(&mut self, now: Instant) {
+    pub(crate) async fn yield_if_over(&mut self, now: Instant) {
         if take(&mut self.has_waited) {
             self.start = now;
         } else if now.duration_since(self.start) > TIME_SLICE {

@@ -112,7 +112,7 @@ impl Node {
     }
 
     /// Whether a request for the active controller has to go to another node.
-    pub fn forwards_to_controller(&self) -> bool {
+    pub(crate) fn forwards_to_controller(&self) -> bool {
         self.cluster.is_some() && self.active_controller().is_none()
     }
 

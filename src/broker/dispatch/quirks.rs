@@ -8,7 +8,7 @@ use klog_wire::metadata::MetadataRequest;
 
 /// Rewrites a request's body to the form that the protocol defines, if a client is known to send it
 /// in another.
-pub fn normalize_request(api_key: i16, version: i16, body: Bytes) -> Bytes {
+pub(crate) fn normalize_request(api_key: i16, version: i16, body: Bytes) -> Bytes {
     if api_key == MetadataRequest::API.key && has_wide_null_topics(version, &body) {
         return body.slice(3..);
     }

@@ -1,7 +1,7 @@
 //! The guards of requests. Each request has a [`Guarded`] implementation: from its row in the table
 //! of APIs, or beside its handler.
 
-pub use klog_dispatch::authorization::*;
+pub(crate) use klog_dispatch::authorization::*;
 
 use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC};
 use klog_base::ErrorCode;
@@ -11,7 +11,7 @@ use klog_dispatch::dispatch::Handler;
 use klog_wire::Request;
 
 /// A request whose rights are known.
-pub trait Guarded: Request {
+pub(crate) trait Guarded: Request {
     /// Takes out of the request what the client may not do.
     fn authorize(&mut self, access: &Access) -> Checked<Self::Response>;
 
@@ -22,11 +22,11 @@ pub trait Guarded: Request {
 }
 
 /// The check before a topic that a client causes to exist, through whichever API.
-pub fn check_creation(access: &Access, name: &str) -> Result<Pass, ErrorCode> {
+pub(crate) fn check_creation(access: &Access, name: &str) -> Result<Pass, ErrorCode> {
     access.check_either(CREATE_ANY_TOPIC, CREATE_TOPIC, name)
 }
 
 /// Puts a request's guard in front of its handler.
-pub fn guarded<R: Guarded>(handle: fn(Call<R>) -> Reply<R::Response>) -> Handler<R> {
+pub(crate) fn guarded<R: Guarded>(handle: fn(Call<R>) -> Reply<R::Response>) -> Handler<R> {
     Handler { repetitions: R::repetitions, authorize: R::authorize, handle }
 }

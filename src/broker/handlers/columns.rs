@@ -53,7 +53,7 @@ macro_rules! apis {
         &[$($name,)* $($($shared),+)?]
     };
     (@guard $module:ident::$request:ident (guarded $($name:ident = $operation:ident $resource:ident),* $(; $($shared:ident),+)?)) => {
-        $(pub const $name: super::authorization::Right = apis!(@right $operation $resource);)*
+        $(pub(crate) const $name: super::authorization::Right = apis!(@right $operation $resource);)*
     };
     (@guard $module:ident::$request:ident (open)) => {
         impl super::authorization::Guarded for klog_wire::$module::$request {

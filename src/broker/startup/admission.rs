@@ -23,12 +23,12 @@ const NO_LEADER_TO_COPY: &str =
 const NO_LEADER_FOR_COPY: &str = "waiting for all other controllers, because this node's directory is a copy; if it was only moved, stop the node and run `klog cluster recover --moved`";
 
 /// The fewest voters that survive the loss of one.
-pub const SAFE_VOTERS: usize = 3;
+pub(crate) const SAFE_VOTERS: usize = 3;
 /// A listed node may have died since the founding.
 const VOTERS_WITHIN: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(20);
 
-pub struct Admission<'a> {
+pub(crate) struct Admission<'a> {
     pub node: &'a Arc<Node>,
     pub store: &'a Arc<ControllerStore>,
     pub place: &'a QuorumMembership,
@@ -38,7 +38,7 @@ pub struct Admission<'a> {
 impl Admission<'_> {
     /// # Errors
     /// The controllers refuse the broker, or its directory is retired.
-    pub async fn join(&self, broker: &Registered) -> Result<(), StartError> {
+    pub(crate) async fn join(&self, broker: &Registered) -> Result<(), StartError> {
         let Admission { node, store, place, waiting } = *self;
         let (config, os) = (&node.config, &node.os);
         let Some(cluster) = &node.cluster else {
@@ -90,7 +90,7 @@ impl Admission<'_> {
 
     /// Holds the clients of a new cluster back until its listed controllers vote. The first one founds
     /// it alone, and the loss of that node would stop it.
-    pub async fn until_first_voters(&self) {
+    pub(crate) async fn until_first_voters(&self) {
         let (quorum, image) = (&self.node.config.quorum, self.store.image());
         let is_new = quorum.auto_join && image.topics().len() == 0;
         if !is_new || quorum.servers.len() < SAFE_VOTERS || Protection::FirstVoters.is_off() {

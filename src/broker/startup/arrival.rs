@@ -99,7 +99,7 @@ impl QuorumMembership {
     ///
     /// # Errors
     /// The node would found a second cluster beside one that exists.
-    pub async fn arrive(
+    pub(crate) async fn arrive(
         &mut self,
         config: &BrokerConfig,
         os: &Os,

@@ -17,7 +17,7 @@ const EXPIRY_TICK: Duration = Duration::from_secs(1);
 const CERTIFICATES_TICK: Duration = Duration::from_secs(10);
 
 /// Starts the tasks. They end when the broker stops.
-pub fn start(node: &Arc<Node>) {
+pub(crate) fn start(node: &Arc<Node>) {
     let (config, tasks) = (&node.config, &node.tasks);
     let every = |pause: Duration, work: fn(&Arc<Node>)| {
         let node = node.clone();

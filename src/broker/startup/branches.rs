@@ -16,7 +16,7 @@ use klog_quorum::{ControllerStore, Heard, MetadataStore, Surveyed, survey_as_act
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Compares an active controller with the configured ones.
-pub struct Branch {
+pub(crate) struct Branch {
     place: QuorumMembership,
     store: Arc<ControllerStore>,
     folder: PathBuf,
@@ -25,7 +25,7 @@ pub struct Branch {
 }
 
 impl Branch {
-    pub fn new(
+    pub(crate) fn new(
         config: &BrokerConfig,
         place: &QuorumMembership,
         store: &Arc<ControllerStore>,
@@ -39,7 +39,7 @@ impl Branch {
     ///
     /// # Errors
     /// `OtherCluster`, `OtherBranch`.
-    pub async fn require_no_other(&self) -> Result<(), IdentityError> {
+    pub(crate) async fn require_no_other(&self) -> Result<(), IdentityError> {
         let (own, answers) = (&*self.store.identity().cluster_id, self.ask().await);
         for Surveyed { address, heard, facts } in &answers {
             // The other nodes of a new copy have the original's id until they join.
@@ -61,12 +61,12 @@ impl Branch {
     ///
     /// # Errors
     /// `OtherBranch`.
-    pub async fn require_first(&self) -> Result<(), IdentityError> {
+    pub(crate) async fn require_first(&self) -> Result<(), IdentityError> {
         self.earlier_rival().await.map_or(Ok(()), Err)
     }
 
     /// Waits until this node leads a branch that has to stop. Costs nothing in the first generation.
-    pub async fn until_outlived(self) -> IdentityError {
+    pub(crate) async fn until_outlived(self) -> IdentityError {
         let (mut changes, mut since) = (self.store.changes(), None);
         if changes.wait_for(|_| self.store.image().generation().is_some()).await.is_err() {
             std::future::pending::<()>().await;

@@ -28,7 +28,7 @@ const GATHER: Duration = Duration::from_millis(50);
 const ROUNDS_PER_REWRITE: u64 = 100;
 
 /// The bucket of `klog.remote.url`, if it is set. Sends no request.
-pub fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartError> {
+pub(crate) fn open_bucket(config: &BrokerConfig) -> Result<Option<RemoteFolder>, StartError> {
     let url = config.remote.url.as_ref();
     Ok(url.map(|url| RemoteFolder::open(url, &config.remote)).transpose()?)
 }
@@ -51,7 +51,7 @@ pub async fn check_bucket(config: &BrokerConfig) -> Result<Option<String>, Start
 
 /// Refuses to host tiered partitions without a bucket. Creates the folder that serves as the bucket,
 /// until topics rely on it: its absence is an outage then.
-pub fn prepare(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
+pub(crate) fn prepare(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
     let tiered =
         image.tiered_topics().filter(|it| config.remote.url.is_none() && !it.is_discarded());
     let mut topics = tiered.filter_map(|it| image.topic_by_id(it.id));
@@ -69,7 +69,7 @@ pub fn prepare(config: &BrokerConfig, image: &Image) -> Result<(), StartError> {
     Ok(created.map_err(failed)?)
 }
 
-pub fn start(node: &Arc<Node>) {
+pub(crate) fn start(node: &Arc<Node>) {
     let Some(tiering) = node.tiering.as_ref().filter(|it| !it.only_reads) else { return };
     let catalog = Catalog {
         node: node.clone(),

@@ -100,7 +100,7 @@ impl QuorumMembership {
     ///
     /// # Errors
     /// The original of the directory runs; the disk failed.
-    pub async fn settle_copy(
+    pub(crate) async fn settle_copy(
         &self,
         config: &Arc<BrokerConfig>,
         os: &Os,
@@ -163,7 +163,7 @@ fn reason(config: &BrokerConfig, suspect: &Suspect) -> String {
 ///
 /// # Errors
 /// The disk failed.
-pub async fn settle_broker(
+pub(crate) async fn settle_broker(
     config: &BrokerConfig,
     os: &Os,
     cluster_id: &str,

@@ -33,7 +33,7 @@ const CALLS: usize = 16;
 
 /// A node of a cluster has taken this address for one of its controllers.
 #[derive(Clone, Debug)]
-pub struct Called {
+pub(crate) struct Called {
     pub cluster_id: String,
     /// The id of the calling node.
     pub by: i32,
@@ -42,7 +42,7 @@ pub struct Called {
 }
 
 /// Serves until it is dropped.
-pub struct Lobby {
+pub(crate) struct Lobby {
     pub calls: mpsc::Receiver<Called>,
     _accepting: JoinSet<()>,
 }
@@ -61,7 +61,7 @@ struct Shared {
 }
 
 impl Lobby {
-    pub fn open(
+    pub(crate) fn open(
         config: &BrokerConfig,
         os: &Os,
         (listeners, sasl): (&[Arc<Listener>], &SaslListeners),

@@ -21,7 +21,7 @@ use klog_quorum::{
 use klog_zookeeper::OldCluster;
 
 /// The opened log directories, and the metadata store.
-pub struct OpenedDirs {
+pub(crate) struct OpenedDirs {
     /// Log directories that hold partitions.
     pub dirs: Vec<Arc<LogDir>>,
     /// The ids of `dirs`, in the same order.
@@ -43,7 +43,7 @@ type LockedDir = (Arc<LogDir>, Option<MetaProperties>);
 /// # Errors
 /// See [`StartError`]. Directories that were stopped cleanly keep that mark, unless the disk
 /// failed.
-pub fn open(
+pub(crate) fn open(
     config: &BrokerConfig,
     os: &Os,
     joined: Option<&str>,
@@ -222,7 +222,7 @@ fn identify(
 ///
 /// # Errors
 /// `Identity`. The directories keep their marks of a clean stop.
-pub fn require_known(
+pub(crate) fn require_known(
     opened: &OpenedDirs,
     os: &Os,
     node: i32,

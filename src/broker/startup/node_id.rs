@@ -6,7 +6,7 @@ use klog_config::{BrokerConfig, Listener};
 use klog_quorum::{KnownNode, Surveyed, survey};
 
 /// `None` if no answer lists the nodes, or the place is the id.
-pub async fn choose(
+pub(crate) async fn choose(
     config: &BrokerConfig,
     place: &QuorumMembership,
     answers: &[Surveyed],

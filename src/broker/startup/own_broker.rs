@@ -12,7 +12,7 @@ use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 ///
 /// # Errors
 /// The metadata log failed.
-pub async fn register_own(
+pub(crate) async fn register_own(
     config: &BrokerConfig,
     store: &ControllerStore,
     own: &Registered,

@@ -14,7 +14,7 @@ use klog_zookeeper::{Ensemble, Projection, ProjectionError};
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// Starts the task of a node. `store` is that of a controller.
-pub fn start(node: &Arc<Node>, store: Option<Arc<ControllerStore>>) {
+pub(crate) fn start(node: &Arc<Node>, store: Option<Arc<ControllerStore>>) {
     if !node.config.zookeeper_projection {
         return;
     }

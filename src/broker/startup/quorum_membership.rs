@@ -10,7 +10,7 @@ use klog_net::{ConnectionSettings, is_local_host};
 use klog_quorum::{Arrival, QuorumSettings};
 
 #[derive(Clone, Debug, Default)]
-pub struct QuorumMembership {
+pub(crate) struct QuorumMembership {
     /// The address for other nodes; `None` if it has no listener for them.
     pub endpoint: Option<BrokerEndpoint>,
     /// The configured addresses of other controllers.
@@ -29,7 +29,7 @@ pub struct QuorumMembership {
 
 impl QuorumMembership {
     /// `bound` is the address of the first controllers' listener.
-    pub async fn find(
+    pub(crate) async fn find(
         config: &BrokerConfig,
         bound: Option<SocketAddr>,
         links: &NodeLinks,
@@ -62,22 +62,22 @@ impl QuorumMembership {
     }
 
     /// Whether the configuration names other controllers.
-    pub fn has_others(&self) -> bool {
+    pub(crate) fn has_others(&self) -> bool {
         !self.others.is_empty()
     }
 
     /// Whether no other node can give this one the metadata.
-    pub fn is_on_its_own(&self) -> bool {
+    pub(crate) fn is_on_its_own(&self) -> bool {
         !self.has_others() || self.arrival == Arrival::Founds
     }
 
     /// [`Self::endpoint`] as `host:port`.
-    pub fn own_address(&self) -> Option<String> {
+    pub(crate) fn own_address(&self) -> Option<String> {
         self.endpoint.as_ref().map(|own| host_port(&own.host, own.port))
     }
 
     /// The other controllers, as `host:port`.
-    pub fn addresses(&self) -> Vec<String> {
+    pub(crate) fn addresses(&self) -> Vec<String> {
         let address = |(host, port): &(String, u16)| Listener::plaintext(host, *port).address();
         self.others.iter().map(address).collect()
     }
@@ -88,7 +88,7 @@ impl QuorumMembership {
         self.was_called = true;
     }
 
-    pub fn settings(
+    pub(crate) fn settings(
         &self,
         config: &BrokerConfig,
         cluster_id: &str,

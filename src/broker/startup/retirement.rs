@@ -19,7 +19,7 @@ use klog_net::ConnectionSettings;
 use klog_os::Os;
 use klog_quorum::{Surveyed, survey};
 
-pub const TWIN_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const TWIN_INTERVAL: Duration = Duration::from_secs(2);
 
 fn has(os: &Os, file: &Path) -> Option<Vec<u8>> {
     os.disk.read(file).ok().flatten()
@@ -37,7 +37,7 @@ fn owner(config: &BrokerConfig, os: &Os) -> String {
 }
 
 /// Removes the hidden files of an earlier node, which `rm -r DIR/*` leaves.
-pub fn forget_if_emptied(config: &BrokerConfig, os: &Os) {
+pub(crate) fn forget_if_emptied(config: &BrokerConfig, os: &Os) {
     let (disk, dir) = (&*os.disk, config.metadata_dir());
     if matches!(read_meta_properties(disk, dir), Ok(MetaPropertiesFile::Missing))
         && disk.list(dir).is_ok_and(|all| all.iter().all(|it| partition_of(&it.name).is_none()))
@@ -49,7 +49,7 @@ pub fn forget_if_emptied(config: &BrokerConfig, os: &Os) {
 
 /// # Errors
 /// An earlier start has retired the directory.
-pub fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityError> {
+pub(crate) fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityError> {
     let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
     let text = String::from_utf8_lossy(&has(os, &mark).unwrap_or_default()).into_owned();
     match text.trim().strip_prefix(&owner(config, os)) {
@@ -63,7 +63,7 @@ pub fn require_active(config: &BrokerConfig, os: &Os) -> Result<(), IdentityErro
 }
 
 /// Retires the directory. Without its mark, it starts like one that the cluster has never seen.
-pub fn retire(config: &BrokerConfig, os: &Os, reason: String) -> IdentityError {
+pub(crate) fn retire(config: &BrokerConfig, os: &Os, reason: String) -> IdentityError {
     let (folder, mark) = (config.metadata_dir().to_owned(), config.metadata_dir().join(RETIRED));
     let text = format!("{}{reason}\n", owner(config, os));
     let marked =
@@ -76,7 +76,7 @@ pub fn retire(config: &BrokerConfig, os: &Os, reason: String) -> IdentityError {
 
 /// Notes that the cluster has registered the directory. A node of Kafka's configuration may register
 /// again after its removal, as Kafka's do, and gets no such note.
-pub fn note_member(config: &BrokerConfig, os: &Os) {
+pub(crate) fn note_member(config: &BrokerConfig, os: &Os) {
     let file = config.metadata_dir().join(MEMBER);
     if config.quorum.joins_in_pairs
         && has(os, &file).is_none()
@@ -90,7 +90,7 @@ pub fn note_member(config: &BrokerConfig, os: &Os) {
 ///
 /// # Errors
 /// `Retired`.
-pub fn require_member(
+pub(crate) fn require_member(
     config: &BrokerConfig,
     os: &Os,
     image: &Image,
@@ -117,7 +117,7 @@ pub fn require_member(
 
 /// Waits until one of the controllers has the id of this node, which is only a broker. The active one
 /// would never answer it.
-pub async fn until_controller_has_id(
+pub(crate) async fn until_controller_has_id(
     config: &BrokerConfig,
     os: &Os,
     (controllers, connection): (&[String], &ConnectionSettings),
@@ -142,7 +142,7 @@ fn twin_reason(node: i32, twin: &Surveyed) -> String {
 impl QuorumMembership {
     /// Looks for a running controller with this node's id, at the address that the configured
     /// controllers know for it. Returns the reason to retire.
-    pub async fn find_twin(&self, node: i32, cluster_id: &str) -> Option<String> {
+    pub(crate) async fn find_twin(&self, node: i32, cluster_id: &str) -> Option<String> {
         let answers = survey(&self.addresses(), &self.connection).await;
         let known = answers.iter().filter_map(|answer| answer.facts.as_ref());
         let known = known.flat_map(|facts| &facts.nodes).filter(|known| known.id == node);
@@ -153,7 +153,12 @@ impl QuorumMembership {
     }
 
     /// The same at these addresses.
-    pub async fn twin_among(&self, node: i32, cluster: &str, at: &[String]) -> Option<String> {
+    pub(crate) async fn twin_among(
+        &self,
+        node: i32,
+        cluster: &str,
+        at: &[String],
+    ) -> Option<String> {
         // An old name may still lead to this process.
         let own = self.own_address();
         let is_twin = |answer: &&Surveyed| {

@@ -28,12 +28,12 @@ use klog_partition::HighWatermarks;
 use klog_quorum::{ControllerLink, ControllerStore, MetadataStore};
 
 /// The broker epoch before the registration.
-pub const UNREGISTERED: i64 = -1;
+pub(crate) const UNREGISTERED: i64 = -1;
 
-pub const NO_LEADER: &str =
+pub(crate) const NO_LEADER: &str =
     "waiting for the active controller, which needs a majority of the quorum, to accept this node";
 
-pub struct Starting<'a> {
+pub(crate) struct Starting<'a> {
     pub config: &'a Arc<BrokerConfig>,
     pub os: &'a Os,
     pub sockets: &'a Sockets,
@@ -41,7 +41,7 @@ pub struct Starting<'a> {
     pub waiting: &'a Waiting,
 }
 
-pub struct Opened {
+pub(crate) struct Opened {
     pub dirs: OpenedDirs,
     pub store: Arc<dyn MetadataStore>,
     pub controller: Option<(Arc<ControllerStore>, QuorumMembership)>,
@@ -52,7 +52,10 @@ pub struct Opened {
 }
 
 impl Starting<'_> {
-    pub async fn open_as_broker(&self, cluster: &ClusterConfig) -> Result<Opened, StartError> {
+    pub(crate) async fn open_as_broker(
+        &self,
+        cluster: &ClusterConfig,
+    ) -> Result<Opened, StartError> {
         let Starting { config, os, links, waiting, .. } = *self;
         let controllers = (&*cluster.controllers, &links.controllers);
         let observed = async {
@@ -78,7 +81,10 @@ impl Starting<'_> {
     }
 
     /// Finds a controller's place in its quorum, before it opens a directory.
-    pub async fn arrive(&self, sasl: &SaslListeners) -> Result<QuorumMembership, StartError> {
+    pub(crate) async fn arrive(
+        &self,
+        sasl: &SaslListeners,
+    ) -> Result<QuorumMembership, StartError> {
         let Starting { config, os, sockets, links, waiting } = *self;
         let bound = sockets.controllers.first().and_then(|it| it.local_addr().ok());
         let mut place = QuorumMembership::find(config, bound, links).await;
@@ -89,7 +95,10 @@ impl Starting<'_> {
 
     /// The broker stays unregistered unless this controller leads at once: the quorum needs the
     /// controller first.
-    pub async fn open_as_controller(&self, place: QuorumMembership) -> Result<Opened, StartError> {
+    pub(crate) async fn open_as_controller(
+        &self,
+        place: QuorumMembership,
+    ) -> Result<Opened, StartError> {
         let Starting { config, os, .. } = *self;
         let old = match place.has_others() {
             true => None,
@@ -149,7 +158,7 @@ impl Starting<'_> {
 ///
 /// # Errors
 /// The controller refuses it. A node that runs twice is retired.
-pub async fn register(
+pub(crate) async fn register(
     config: &BrokerConfig,
     os: &Os,
     store: &dyn MetadataStore,
@@ -165,7 +174,7 @@ pub async fn register(
 }
 
 /// Notes the broker epoch: if this process is killed, the next one still has all acknowledged records.
-pub fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool) {
+pub(crate) fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool) {
     let Some(boot_id) = os.boot_id() else { return };
     for dir in dirs.iter().filter(|dir| !dir.is_offline()) {
         if let Err(error) = dir.note_registration(&boot_id, epoch, serves) {
@@ -175,7 +184,9 @@ pub fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serves: bool
 }
 
 /// Runs `work` on the blocking pool. Its panic continues here.
-pub async fn blocking_or_panic<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(crate) async fn blocking_or_panic<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> T {
     let done = klog_os::blocking(work).await;
     done.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }

@@ -10,7 +10,7 @@ use klog_connections::{SecuredListener, listener_tls};
 use klog_net::{BindError, ConnectionLimits, Listener};
 use klog_os::Os;
 
-pub struct Sockets {
+pub(crate) struct Sockets {
     pub clients: Vec<Arc<Listener>>,
     pub controllers: Vec<Arc<Listener>>,
     /// The first address of each listener for clients; on a node without a broker, for controllers.
@@ -20,7 +20,7 @@ pub struct Sockets {
 }
 
 impl Sockets {
-    pub async fn bind(config: &Arc<BrokerConfig>, os: &Os) -> Result<Sockets, StartError> {
+    pub(crate) async fn bind(config: &Arc<BrokerConfig>, os: &Os) -> Result<Sockets, StartError> {
         let limits = ConnectionLimits::new(config.max_connections, config.max_connections_per_ip);
         let (shared, now) = (config.clone(), os.clock.now());
         let secured = blocking_or_panic(move || listener_tls::load(&shared, now)).await?;

@@ -8,7 +8,7 @@ use klog_partition::Storage;
 
 /// Warns of settings in the node's file that count only as configs of the whole cluster, because the
 /// controllers and all brokers must agree on them.
-pub fn log_overruled_configs(storage: &Storage) {
+pub(crate) fn log_overruled_configs(storage: &Storage) {
     if storage.config.topology() == Topology::Standalone {
         return;
     }
@@ -36,7 +36,7 @@ pub fn log_overruled_configs(storage: &Storage) {
 ///
 /// # Errors
 /// The settings that the node would ignore.
-pub fn check_protections(storage: &Storage) -> Result<(), IgnoredProtections> {
+pub(crate) fn check_protections(storage: &Storage) -> Result<(), IgnoredProtections> {
     let (config, store) = (storage.config.clone(), storage.store.clone());
     let mut changes = store.changes();
     let check = move || config.check_stored(store.image().broker_configs(config.node_id));
@@ -58,7 +58,7 @@ pub fn check_protections(storage: &Storage) -> Result<(), IgnoredProtections> {
 
 /// Logs the run-time configs of brokers that klog ignores: on one line, and without values, because
 /// some are passwords.
-pub fn log_unused_configs(config: &BrokerConfig, image: &Image) {
+pub(crate) fn log_unused_configs(config: &BrokerConfig, image: &Image) {
     let mut unused = BTreeSet::new();
     for (key, value) in image.broker_configs(config.node_id) {
         let mut topic = TopicConfig::default();

@@ -93,7 +93,9 @@ pub async fn find(config: &BrokerConfig, os: &Os) -> Result<Option<OldCluster>, 
 ///
 /// # Errors
 /// `Running`.
-pub fn require_stopped(old: Option<OldCluster>) -> Result<Option<OldCluster>, TakeoverError> {
+pub(crate) fn require_stopped(
+    old: Option<OldCluster>,
+) -> Result<Option<OldCluster>, TakeoverError> {
     match old {
         Some(old) if !old.running.is_empty() => Err(TakeoverError::Running(old.running)),
         old => Ok(old),
@@ -102,7 +104,7 @@ pub fn require_stopped(old: Option<OldCluster>) -> Result<Option<OldCluster>, Ta
 
 /// The ids in a log directory. Those of a Kafka with ZooKeeper count if the configuration names its
 /// ZooKeeper.
-pub fn properties(
+pub(crate) fn properties(
     config: &BrokerConfig,
     dir: &LogDir,
 ) -> Result<Option<MetaProperties>, LogDirError> {
@@ -114,7 +116,7 @@ pub fn properties(
 
 /// Begins the metadata log with the old cluster's metadata, and finishes deletions that it had begun.
 /// Another start can repeat this until the directories have new `meta.properties`.
-pub fn write<'a>(
+pub(crate) fn write<'a>(
     os: &Os,
     config: &BrokerConfig,
     dirs: impl Iterator<Item = &'a LogDir>,

@@ -14,25 +14,25 @@ const QUIET: Duration = Duration::from_secs(2);
 const REPEAT: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
-pub struct Waiting {
+pub(crate) struct Waiting {
     since: Instant,
     reason: Mutex<Option<String>>,
     logged: Mutex<Option<(String, Instant)>>,
 }
 
 impl Waiting {
-    pub fn new() -> Waiting {
+    pub(crate) fn new() -> Waiting {
         Waiting { since: Instant::now(), reason: Mutex::default(), logged: Mutex::default() }
     }
 
     /// The reason why the node waits; `None` while it works.
-    pub fn reason(&self) -> Option<String> {
+    pub(crate) fn reason(&self) -> Option<String> {
         self.reason.lock().clone()
     }
 
     /// Notes the reason, with the answers of the other controllers. `cluster` is this node's id of its
     /// cluster, if it has one.
-    pub fn note(&self, what: &str, answers: &[Surveyed], cluster: Option<&str>) {
+    pub(crate) fn note(&self, what: &str, answers: &[Surveyed], cluster: Option<&str>) {
         let foreign = |heard: &Heard| {
             let (own, other) = cluster.zip(heard.cluster_id())?;
             (own != other).then(|| format!("belongs to another cluster, {other}, not to {own}"))
@@ -49,7 +49,7 @@ impl Waiting {
     }
 
     /// Notes a reason that only an operator can remove.
-    pub fn note_error(&self, reason: &str) {
+    pub(crate) fn note_error(&self, reason: &str) {
         self.log(reason.to_owned(), true);
     }
 
@@ -68,12 +68,12 @@ impl Waiting {
         }
     }
 
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         *self.reason.lock() = None;
     }
 
     /// Waits for `work`, and meanwhile asks the controllers why it takes so long.
-    pub async fn for_controllers<T>(
+    pub(crate) async fn for_controllers<T>(
         &self,
         (what, cluster): (&str, Option<&str>),
         (controllers, connection): (&[String], &ConnectionSettings),

@@ -8,10 +8,10 @@ use super::subscription::ClientInstance;
 use klog_base::{ErrorCode, TopicId};
 
 /// The most clients that a node remembers, as in Kafka.
-pub const MAX_INSTANCES: usize = 16_384;
+pub(crate) const MAX_INSTANCES: usize = 16_384;
 
 #[derive(Debug, Default)]
-pub struct Instance {
+pub(crate) struct Instance {
     pub subscription_id: i32,
     /// The earliest times of the next requests.
     pub next_get: i64,
@@ -28,20 +28,23 @@ struct User {
 }
 
 #[derive(Debug, Default)]
-pub struct Instances(HashMap<String, User>);
+pub(crate) struct Instances(HashMap<String, User>);
 
 impl Instances {
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.0.values().map(|user| user.instances.len()).sum()
     }
 
-    pub fn contains(&self, client: &ClientInstance) -> bool {
+    pub(crate) fn contains(&self, client: &ClientInstance) -> bool {
         self.0.get(&client.user).is_some_and(|user| user.instances.contains_key(&client.id))
     }
 
     /// # Errors
     /// INVALID_REQUEST for the id of another user's client; THROTTLING_QUOTA_EXCEEDED without a place.
-    pub fn find_or_add(&mut self, client: &ClientInstance) -> Result<&mut Instance, ErrorCode> {
+    pub(crate) fn find_or_add(
+        &mut self,
+        client: &ClientInstance,
+    ) -> Result<&mut Instance, ErrorCode> {
         if !self.contains(client) {
             if self.0.values().any(|user| user.instances.contains_key(&client.id)) {
                 return Err(ErrorCode::InvalidRequest);
@@ -61,7 +64,11 @@ impl Instances {
         Some(())
     }
 
-    pub fn replace_samples(&mut self, client: &ClientInstance, samples: BTreeMap<Series, Sample>) {
+    pub(crate) fn replace_samples(
+        &mut self,
+        client: &ClientInstance,
+        samples: BTreeMap<Series, Sample>,
+    ) {
         if let Some(user) = self.0.get_mut(&client.user)
             && let Some(instance) = user.instances.get_mut(&client.id)
         {
@@ -72,7 +79,7 @@ impl Instances {
 
     /// Drops the series beyond `most`, from the largest clients of the largest users. Returns their
     /// number.
-    pub fn trim(&mut self, most: usize) -> usize {
+    pub(crate) fn trim(&mut self, most: usize) -> usize {
         let sizes = Vec::from_iter(self.0.values().map(|user| user.series));
         let excess = sizes.iter().sum::<usize>().saturating_sub(most);
         for (user, cut) in self.0.values_mut().zip(cuts(sizes, excess)).filter(|it| it.1 > 0) {
@@ -85,7 +92,7 @@ impl Instances {
         excess
     }
 
-    pub fn expire(&mut self, now: i64) {
+    pub(crate) fn expire(&mut self, now: i64) {
         self.0.retain(|_, user| {
             user.instances.retain(|_, instance| instance.expires_at > now);
             user.series = user.instances.values().map(|it| it.samples.len()).sum();
@@ -93,7 +100,7 @@ impl Instances {
         });
     }
 
-    pub fn samples(&self) -> BTreeMap<Series, Sample> {
+    pub(crate) fn samples(&self) -> BTreeMap<Series, Sample> {
         let all = self.0.values().flat_map(|user| user.instances.values());
         all.flat_map(|instance| instance.samples.clone()).collect()
     }

@@ -29,14 +29,14 @@ pub(super) struct Member {
 }
 
 impl Member {
-    pub fn new(client: &Client, group: &str, id: ByteString) -> Member {
+    pub(crate) fn new(client: &Client, group: &str, id: ByteString) -> Member {
         let coordinator = Arc::new(Coordinator::of(CoordinatorType::Group, group.into()));
         let purpose = client.new_member_purpose();
         Member { client: client.clone(), group: group.into(), id, purpose, coordinator }
     }
 
     /// Sends heartbeats until an error that a retry cannot heal.
-    pub async fn stay(
+    pub(crate) async fn stay(
         self,
         topics: Vec<TopicName>,
         assigned: watch::Sender<Result<Assignment, ClientError>>,
@@ -73,7 +73,7 @@ impl Member {
         }
     }
 
-    pub async fn leave(&self) {
+    pub(crate) async fn leave(&self) {
         drop(timeout(LEAVE_TIMEOUT, self.beat(-1, None)).await);
     }
 
@@ -94,7 +94,7 @@ impl Member {
         self.check(response.error_code, response.error_message.as_deref()).map(|()| response)
     }
 
-    pub fn check(&self, code: i16, message: Option<&str>) -> Result<(), ClientError> {
+    pub(crate) fn check(&self, code: i16, message: Option<&str>) -> Result<(), ClientError> {
         CoordinatorType::Group.check(&self.group, code, message)
     }
 }

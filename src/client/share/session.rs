@@ -40,7 +40,7 @@ pub(super) struct Closing {
 }
 
 impl Session {
-    pub fn note(&mut self, partition: PartitionId, offset: i64, kind: i8) {
+    pub(crate) fn note(&mut self, partition: PartitionId, offset: i64, kind: i8) {
         self.acknowledgements.entry(partition).or_default().insert(offset, kind);
     }
 }

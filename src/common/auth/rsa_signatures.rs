@@ -1,9 +1,9 @@
 //! Signatures of the text `klog` that openssl has made with one RSA key.
 
 /// The modulus of the key; its exponent is 65537.
-pub const MODULUS: &str = "rbgBRCvZZwyygN-YE6Gr37wtQ68r9-PM64o9NPKWbmuPIStY1tCyvyDT7p0ZDnJUgT6ZYbwm9aGDx90ymwXHKE-W6pSoRpoSBY9dWw4Yseu1xmZGPCb4wBVXPjffZ6hR-8icVdB-hUH2Bkk9JBD6u4YtBCUJ8iAi4q5i6YuXu5lmyuTSS1w470LFPLobcOP9pv2OR8UynYnd7oXI4PNXI8Pm3jb_-fuedHgl08pnBKs84SC8imhOn8spbO9O-MWhoB3VJMPrHR56nceeGuaKxus_2r8qB1PLgY9Bv6sv74pY8V8AztgY2gpRaNMJFIHnh7dBzrfIcmFH6Fjk9GGcfQ";
+pub(crate) const MODULUS: &str = "rbgBRCvZZwyygN-YE6Gr37wtQ68r9-PM64o9NPKWbmuPIStY1tCyvyDT7p0ZDnJUgT6ZYbwm9aGDx90ymwXHKE-W6pSoRpoSBY9dWw4Yseu1xmZGPCb4wBVXPjffZ6hR-8icVdB-hUH2Bkk9JBD6u4YtBCUJ8iAi4q5i6YuXu5lmyuTSS1w470LFPLobcOP9pv2OR8UynYnd7oXI4PNXI8Pm3jb_-fuedHgl08pnBKs84SC8imhOn8spbO9O-MWhoB3VJMPrHR56nceeGuaKxus_2r8qB1PLgY9Bv6sv74pY8V8AztgY2gpRaNMJFIHnh7dBzrfIcmFH6Fjk9GGcfQ";
 
-pub const SIGNATURES: [(&str, &str); 6] = [
+pub(crate) const SIGNATURES: [(&str, &str); 6] = [
     (
         "RS256",
         "MZHa0jhsPfg0uyd5hYRN56rJE89lc9qlvX1pwDvSe2g6N_6Ith_CbXnjJwvsWK7iosey7HKJabFXbBUC_kLwA4k2rvD2OVLRldMlUJpLfsiHnsTouVoDp_Y2z8b9Tz8sWCKzZ6O4W8noIRWAB1MbfjypvyuA5nJYB7uJ-GJeijX3H-te4S3iaCe5sp5xT2189tVX2Fhl-8G-Ak07oVdIBjOz0bmo6zWxPw3cPvO3TA4F1WiQ0iD_HPTrOaW-9_0_sRQo0ia7rabC9PYz9nn0w2HzY8D3c1FaTwJ_b42Pf5QYR0Er2Yost3pNyLOUC_4QPm0jHbgHd03eNA4J3AQ3lA",

@@ -24,11 +24,11 @@ pub(super) enum Flag {
 }
 
 impl Row {
-    pub fn named(name: &str) -> Option<&'static Row> {
+    pub(crate) fn named(name: &str) -> Option<&'static Row> {
         super::broker::ROWS.iter().find(|row| row.key.name == name)
     }
 
-    pub fn has(name: &str, flag: Flag) -> bool {
+    pub(crate) fn has(name: &str, flag: Flag) -> bool {
         Row::named(name).is_some_and(|row| row.flags.contains(&flag))
     }
 }

@@ -60,7 +60,7 @@ impl KeySpec {
 ///
 /// # Errors
 /// A description of the valid values.
-pub fn check(kind: Kind, valid: Valid, value: &str) -> Result<(), InvalidValue> {
+pub(crate) fn check(kind: Kind, valid: Valid, value: &str) -> Result<(), InvalidValue> {
     let (least, most) = match (valid, kind) {
         (Valid::AtLeast(least), Kind::Int) => (least, i64::from(i32::MAX)),
         (Valid::AtLeast(least), _) => (least, i64::MAX),

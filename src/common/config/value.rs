@@ -1,13 +1,13 @@
 //! Parses values of configuration keys.
 
 /// An invalid value: describes the valid ones, as in `must be true or false`.
-pub type InvalidValue = String;
+pub(crate) type InvalidValue = String;
 
 /// Parses a whole number between `min` and `max`.
 ///
 /// # Errors
 /// A description of the valid values.
-pub fn number(text: &str, min: i64, max: i64) -> Result<i64, InvalidValue> {
+pub(crate) fn number(text: &str, min: i64, max: i64) -> Result<i64, InvalidValue> {
     let parsed = text.trim().parse::<i64>().ok().filter(|number| (min..=max).contains(number));
     parsed.ok_or_else(|| match (min, max) {
         (min, i64::MAX) => format!("must be a whole number of at least {min}"),
@@ -19,7 +19,7 @@ pub fn number(text: &str, min: i64, max: i64) -> Result<i64, InvalidValue> {
 ///
 /// # Errors
 /// A description of the valid values.
-pub fn fraction(text: &str) -> Result<f64, InvalidValue> {
+pub(crate) fn fraction(text: &str) -> Result<f64, InvalidValue> {
     let parsed = text.trim().parse::<f64>().ok().filter(|number| (0.0..=1.0).contains(number));
     parsed.ok_or_else(|| "must be a number between 0 and 1".into())
 }
@@ -28,7 +28,7 @@ pub fn fraction(text: &str) -> Result<f64, InvalidValue> {
 ///
 /// # Errors
 /// A description of the valid values.
-pub fn boolean(text: &str) -> Result<bool, InvalidValue> {
+pub(crate) fn boolean(text: &str) -> Result<bool, InvalidValue> {
     match text.trim().to_ascii_lowercase().as_str() {
         "true" => Ok(true),
         "false" => Ok(false),
@@ -37,7 +37,7 @@ pub fn boolean(text: &str) -> Result<bool, InvalidValue> {
 }
 
 /// Splits a list at its commas, and removes the spaces around the items.
-pub fn list(text: &str) -> Vec<String> {
+pub(crate) fn list(text: &str) -> Vec<String> {
     text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
 }
 
@@ -45,7 +45,7 @@ pub fn list(text: &str) -> Vec<String> {
 ///
 /// # Errors
 /// A description of the valid values.
-pub fn word<T: Copy>(text: &str, words: &[(&str, T)]) -> Result<T, InvalidValue> {
+pub(crate) fn word<T: Copy>(text: &str, words: &[(&str, T)]) -> Result<T, InvalidValue> {
     let found = words.iter().find(|(word, _)| *word == text.trim());
     found.map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
@@ -66,7 +66,7 @@ pub fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&
 
 /// Finds the known name of which `name` is a typo: it differs in one or two characters, in case, or
 /// in `_` and `-` instead of dots.
-pub fn typo_of<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn typo_of<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let plain = name.to_ascii_lowercase().replace(['_', '-'], ".");
     let most = if plain.len() < 12 { 1 } else { 2 };
     known

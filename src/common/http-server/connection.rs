@@ -43,7 +43,7 @@ const MAX_DRAIN_TIME: Duration = Duration::from_secs(1);
 
 /// Serves one request. With TLS, a client that speaks plain HTTP gets a page too: [`PageSource`] decides
 /// which.
-pub async fn serve<S: PageSource>(
+pub(crate) async fn serve<S: PageSource>(
     mut stream: TcpStream,
     tls: Option<Arc<ServerConfig>>,
     pages: Arc<S>,
@@ -135,7 +135,7 @@ async fn answer<S: PageSource>(
 }
 
 /// `challenge` tells a client that gets the status 401 how to log in.
-pub fn response(page: Page, challenge: &'static str) -> Response<Full<Bytes>> {
+pub(crate) fn response(page: Page, challenge: &'static str) -> Response<Full<Bytes>> {
     let mut response = Response::new(Full::new(page.text));
     *response.status_mut() = StatusCode::from_u16(page.status).unwrap_or_default();
     let headers = response.headers_mut();

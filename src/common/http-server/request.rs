@@ -27,13 +27,13 @@ const REQUEST_TIME: Duration = Duration::from_secs(120);
 const FREE_BYTES: usize = 64 << 10;
 
 /// The bytes of all connections.
-pub struct Memory {
+pub(crate) struct Memory {
     bodies: Budget,
     responses: Budget,
 }
 
 impl Memory {
-    pub fn new() -> Memory {
+    pub(crate) fn new() -> Memory {
         let budget = || Budget::new(128 << 20, 32 << 20);
         Memory { bodies: budget(), responses: budget() }
     }

@@ -17,12 +17,12 @@ use klog_base::Secret;
 use klog_net::TlsSource;
 use klog_tls::read_private_key;
 
-pub enum Assertion {
+pub(crate) enum Assertion {
     Stored(StoredToken),
     Signed(Box<AssertionSigner>),
 }
 
-pub struct AssertionSigner {
+pub(crate) struct AssertionSigner {
     key: TlsSource,
     passphrase: Option<Secret>,
     algorithm: String,
@@ -36,7 +36,7 @@ pub struct AssertionSigner {
 
 impl Assertion {
     /// The assertion that `sasl.oauthbearer.assertion.*` describe.
-    pub fn of(properties: &LoginProperties) -> Option<Assertion> {
+    pub(crate) fn of(properties: &LoginProperties) -> Option<Assertion> {
         let get = |name: &str| properties.get(&[&format!("sasl.oauthbearer.assertion.{name}")]);
         if let Some(file) = get("file") {
             return Some(Assertion::Stored(StoredToken::File(file.into())));
@@ -56,7 +56,7 @@ impl Assertion {
         })))
     }
 
-    pub async fn text(&self) -> Fetched<Secret> {
+    pub(crate) async fn text(&self) -> Fetched<Secret> {
         match self {
             Assertion::Stored(token) => token.read().await,
             Assertion::Signed(signer) => signer.text().await,
@@ -95,12 +95,12 @@ impl AssertionSigner {
 }
 
 /// The first two parts of a JSON Web Token.
-pub fn unsigned(header: &Value, claims: &Value) -> String {
+pub(crate) fn unsigned(header: &Value, claims: &Value) -> String {
     [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".")
 }
 
 /// A JSON Web Token; `None` if the key, in DER, does not fit the header's algorithm.
-pub fn signed(header: &Value, claims: &Value, key: &[u8]) -> Option<Secret> {
+pub(crate) fn signed(header: &Value, claims: &Value, key: &[u8]) -> Option<Secret> {
     let (text, random) = (unsigned(header, claims), SystemRandom::new());
     let signature = if header["alg"] == "ES256" {
         let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, key, &random).ok()?;

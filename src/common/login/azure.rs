@@ -16,7 +16,7 @@ const AUTHORITY: &str = "https://login.microsoftonline.com";
 const METADATA: &str = "http://169.254.169.254/metadata/identity/oauth2/token";
 
 /// Workload identity, by the variables that Azure sets in a pod. `file` has the assertion.
-pub fn workload_identity(properties: &LoginProperties, file: String) -> Chosen {
+pub(crate) fn workload_identity(properties: &LoginProperties, file: String) -> Chosen {
     let wanted = "set, unless AZURE_CLIENT_ID, AZURE_TENANT_ID and AZURE_AUTHORITY_HOST describe a workload identity";
     let fault = LoginFault { name: URL, wanted };
     let authority = variable("AZURE_AUTHORITY_HOST").unwrap_or_else(|| AUTHORITY.to_owned());
@@ -34,7 +34,7 @@ pub fn workload_identity(properties: &LoginProperties, file: String) -> Chosen {
 }
 
 /// A managed identity, by the properties of librdkafka.
-pub fn managed_identity(properties: &LoginProperties) -> Chosen {
+pub(crate) fn managed_identity(properties: &LoginProperties) -> Chosen {
     let name = "sasl.oauthbearer.config";
     let mut options = properties.get(&[name]).unwrap_or_default().split(',');
     let default =

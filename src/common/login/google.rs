@@ -23,14 +23,14 @@ use klog_net::{Dialer, Tls, TlsSource};
 use klog_oauth::{Credential, CredentialSource, TokenEndpoint};
 use klog_tls::read_private_key;
 
-pub const HANDLER: &str = "com.google.cloud.hosted.kafka.auth.GcpLoginCallbackHandler";
+pub(crate) const HANDLER: &str = "com.google.cloud.hosted.kafka.auth.GcpLoginCallbackHandler";
 const PRINCIPAL: &str = "GOOGLE_MANAGED_KAFKA_AUTH_PRINCIPAL";
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 /// The claimed lifetime of an access token that does not tell its own.
 const UNKNOWN_SECONDS: u64 = 180;
 
-pub struct GoogleLogin {
+pub(crate) struct GoogleLogin {
     /// Prints the access token.
     pub command: Option<TokenCommand>,
     pub may_ask_machine: bool,

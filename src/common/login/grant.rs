@@ -8,11 +8,11 @@ use klog_base::Secret;
 use klog_net::{Dialer, OAuthSettings};
 use klog_oauth::CredentialSource;
 
-pub const CLIENT_CREDENTIALS: &str = "client_credentials";
-pub const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
+pub(crate) const CLIENT_CREDENTIALS: &str = "client_credentials";
+pub(crate) const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 const JWT_ASSERTION: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
-pub struct Grant {
+pub(crate) struct Grant {
     settings: OAuthSettings,
     fields: Vec<(&'static str, String)>,
     /// Read or signed for each request.
@@ -20,27 +20,31 @@ pub struct Grant {
 }
 
 impl Grant {
-    pub fn new(settings: OAuthSettings, grant_type: &str) -> Grant {
+    pub(crate) fn new(settings: OAuthSettings, grant_type: &str) -> Grant {
         Grant { settings, fields: Vec::new(), secret_fields: Vec::new() }
             .with("grant_type", grant_type)
     }
 
-    pub fn with(mut self, name: &'static str, value: &str) -> Grant {
+    pub(crate) fn with(mut self, name: &'static str, value: &str) -> Grant {
         self.fields.push((name, value.to_owned()));
         self
     }
 
-    pub fn with_secret(self, name: &'static str, value: StoredToken) -> Grant {
+    pub(crate) fn with_secret(self, name: &'static str, value: StoredToken) -> Grant {
         self.with_assertion(name, Assertion::Stored(value))
     }
 
-    pub fn with_assertion(mut self, name: &'static str, value: Assertion) -> Grant {
+    pub(crate) fn with_assertion(mut self, name: &'static str, value: Assertion) -> Grant {
         self.secret_fields.push((name, value));
         self
     }
 
     /// The assertion takes the place of the client's secret (KIP-1258).
-    pub fn with_client_assertion(mut self, assertion: Assertion, kind: Option<&str>) -> Grant {
+    pub(crate) fn with_client_assertion(
+        mut self,
+        assertion: Assertion,
+        kind: Option<&str>,
+    ) -> Grant {
         self.settings.client_secret = Secret::default();
         let grant = self.with("client_assertion_type", kind.unwrap_or(JWT_ASSERTION));
         grant.with_assertion("client_assertion", assertion)

@@ -17,7 +17,7 @@ use klog_oauth::{CredentialSource, token_of};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A line for the shell that prints a token.
-pub struct TokenCommand(pub Secret);
+pub(crate) struct TokenCommand(pub Secret);
 
 impl CredentialSource for TokenCommand {
     fn fetch<'a>(&'a self, _: &'a Dialer) -> BoxFuture<'a, Fetched> {
@@ -30,14 +30,14 @@ impl CredentialSource for TokenCommand {
     }
 }
 
-pub fn shell(line: &str) -> Command {
+pub(crate) fn shell(line: &str) -> Command {
     let mut command = Command::new("/bin/sh");
     command.args(["-c", line]);
     command
 }
 
 /// The program shares stderr, for its prompts and errors, but not stdin, which may hold records.
-pub async fn output(origin: &str, mut command: Command) -> Fetched<Vec<u8>> {
+pub(crate) async fn output(origin: &str, mut command: Command) -> Fetched<Vec<u8>> {
     let run = async {
         let mut child =
             command.stdin(Stdio::null()).stdout(Stdio::piped()).kill_on_drop(true).spawn()?;

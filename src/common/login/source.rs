@@ -17,18 +17,18 @@ use klog_net::{Dialer, SecurityError, Tls};
 use klog_oauth::{Credential, CredentialSource, TokenEndpoint, read_file, token_of};
 
 /// A longer file or output holds no credentials.
-pub const MAX_BYTES: u64 = 1 << 20;
+pub(crate) const MAX_BYTES: u64 = 1 << 20;
 
-pub type Fetched<T = Credential> = Result<T, SecurityError>;
+pub(crate) type Fetched<T = Credential> = Result<T, SecurityError>;
 
 /// A failure that only the user can repair.
-pub fn unusable(origin: impl Display, detail: impl Display) -> SecurityError {
+pub(crate) fn unusable(origin: impl Display, detail: impl Display) -> SecurityError {
     let (origin, detail) = (origin.to_string(), detail.to_string());
     SecurityError::Credentials { origin, detail, may_recover: false }
 }
 
 /// A failure that may pass, such as a file that another program is just replacing.
-pub fn unavailable(origin: impl Display, detail: impl Display) -> SecurityError {
+pub(crate) fn unavailable(origin: impl Display, detail: impl Display) -> SecurityError {
     let (origin, detail) = (origin.to_string(), detail.to_string());
     SecurityError::Credentials { origin, detail, may_recover: true }
 }
@@ -39,22 +39,22 @@ pub fn variable(name: &str) -> Option<String> {
 }
 
 /// The path in the variable `name`, or else `default` in the user's home.
-pub fn configured_path(name: &str, default: &str) -> Option<PathBuf> {
+pub(crate) fn configured_path(name: &str, default: &str) -> Option<PathBuf> {
     variable(name).map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(default)))
 }
 
-pub async fn read_text(path: &Path) -> Fetched<String> {
+pub(crate) async fn read_text(path: &Path) -> Fetched<String> {
     let bytes = read_file(path, MAX_BYTES).await.map_err(|it| unavailable(path.display(), it))?;
     Ok(decode_properties(&bytes).map_err(|it| unusable(path.display(), it))?.to_string())
 }
 
 /// `origin` names the setting that has the URL.
-pub fn http_url(origin: &str, text: &str) -> Fetched<HttpUrl> {
+pub(crate) fn http_url(origin: &str, text: &str) -> Fetched<HttpUrl> {
     HttpUrl::parse(text).ok_or_else(|| unusable(origin, "not a valid URL of HTTP"))
 }
 
 /// Asks a service of this machine or container, so never through a proxy.
-pub async fn ask_machine(
+pub(crate) async fn ask_machine(
     method: Method,
     url: &HttpUrl,
     header: Option<(&'static str, &str)>,
@@ -67,23 +67,27 @@ pub async fn ask_machine(
 }
 
 /// The access token of this machine.
-pub async fn machine_token(url: &HttpUrl, header: (&'static str, &str), name: &str) -> Fetched {
+pub(crate) async fn machine_token(
+    url: &HttpUrl,
+    header: (&'static str, &str),
+    name: &str,
+) -> Fetched {
     let answer = ask_machine(Method::GET, url, Some(header)).await?;
     TokenEndpoint { url, tls: &Tls::default(), secrets: &[] }.access_token(name, answer.as_bytes())
 }
 
-pub fn time_until(end: Timestamp) -> Duration {
+pub(crate) fn time_until(end: Timestamp) -> Duration {
     Timestamp::now().duration_until(end).try_into().unwrap_or_default()
 }
 
 /// The unverified claims of a JSON Web Token; null for any other token.
-pub fn claims(token: &str) -> Value {
+pub(crate) fn claims(token: &str) -> Value {
     let part = token.split('.').nth(1).and_then(|part| URL_SAFE_NO_PAD.decode(part).ok());
     part.and_then(|part| serde_json::from_slice(&part).ok()).unwrap_or_default()
 }
 
 /// A token that may have been issued long ago.
-pub fn bearer(secret: Secret) -> Credential {
+pub(crate) fn bearer(secret: Secret) -> Credential {
     let claims = claims(secret.expose());
     let end = claims["exp"].as_f64().and_then(|it| Timestamp::from_second(it as i64).ok());
     let name = claims["sub"].as_str().unwrap_or("this client").to_owned();
@@ -91,13 +95,13 @@ pub fn bearer(secret: Secret) -> Credential {
 }
 
 /// A token in the settings, or in a file that another program renews.
-pub enum StoredToken {
+pub(crate) enum StoredToken {
     Text(Secret),
     File(PathBuf),
 }
 
 impl StoredToken {
-    pub async fn read(&self) -> Fetched<Secret> {
+    pub(crate) async fn read(&self) -> Fetched<Secret> {
         match self {
             StoredToken::Text(text) => Ok(text.clone()),
             StoredToken::File(path) => token_of(read_text(path).await?.as_bytes())

@@ -10,10 +10,11 @@ use crate::source::StoredToken;
 use klog_base::Secret;
 use klog_net::{OAuthUrl, Tls, TlsSource};
 
-pub const HANDLER: &str = "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler";
-pub const EXTENSION: &str = "oauth.sasl.extension.";
+pub(crate) const HANDLER: &str =
+    "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler";
+pub(crate) const EXTENSION: &str = "oauth.sasl.extension.";
 
-pub fn source(properties: &LoginProperties) -> Chosen {
+pub(crate) fn source(properties: &LoginProperties) -> Chosen {
     let given = |name: &str| {
         let name = format!("oauth.{name}");
         let option = properties.jaas.and_then(|jaas| jaas.option(&name));

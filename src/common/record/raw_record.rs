@@ -39,7 +39,7 @@ pub enum RecordFault {
 
 /// Positions of a record's fields in the parsed bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RawRecord {
+pub(crate) struct RawRecord {
     pub timestamp_delta: i64,
     pub offset_delta: i32,
     pub key: Option<Range<usize>>,
@@ -52,7 +52,7 @@ pub struct RawRecord {
 /// Parses the record at `at` and moves `at` to the next one. Header keys may be any bytes, because
 /// clients in C and Go send such keys.
 #[inline]
-pub fn next_record(bytes: &[u8], at: &mut usize) -> Result<RawRecord, RecordFault> {
+pub(crate) fn next_record(bytes: &[u8], at: &mut usize) -> Result<RawRecord, RecordFault> {
     let mut here = *at;
     let declared = varint(bytes, &mut here)?;
     let declared =
@@ -86,7 +86,7 @@ pub fn next_record(bytes: &[u8], at: &mut usize) -> Result<RawRecord, RecordFaul
 }
 
 /// Parses the key and value of the header at `at`.
-pub fn next_header(
+pub(crate) fn next_header(
     bytes: &[u8],
     at: &mut usize,
 ) -> Result<(Range<usize>, Option<Range<usize>>), RecordFault> {

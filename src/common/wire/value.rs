@@ -11,7 +11,7 @@ use super::schema::Type;
 use klog_base::{TopicId, put_uvarint};
 
 /// The longest string, also in versions whose lengths could express more.
-pub const MAX_STRING_BYTES: usize = i16::MAX as usize;
+pub(crate) const MAX_STRING_BYTES: usize = i16::MAX as usize;
 
 /// How a field is encoded in its message.
 #[derive(Clone, Copy, Debug)]

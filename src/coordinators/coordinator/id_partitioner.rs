@@ -3,25 +3,25 @@
 /// Assigns group ids and transactional ids to the partitions of a coordinator's topic, as Kafka
 /// does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct IdPartitioner {
+pub(crate) struct IdPartitioner {
     count: i32,
 }
 
 impl IdPartitioner {
     /// `None` if the topic has no partitions.
-    pub fn new(partitions: usize) -> Option<IdPartitioner> {
+    pub(crate) fn new(partitions: usize) -> Option<IdPartitioner> {
         let count = i32::try_from(partitions).ok().filter(|count| *count > 0)?;
         Some(IdPartitioner { count })
     }
 
     /// Kafka takes the absolute value of the hash, and 0 for `i32::MIN`, which has none.
-    pub fn partition_for(self, id: &str) -> i32 {
+    pub(crate) fn partition_for(self, id: &str) -> i32 {
         (java_hash(id).wrapping_abs() & i32::MAX) % self.count
     }
 
     /// Whether klog up to f17d341 stored this id in another partition. A record of such an id in
     /// the right partition is by Kafka or by a newer klog.
-    pub fn differs_in_old_klog(self, id: &str) -> bool {
+    pub(crate) fn differs_in_old_klog(self, id: &str) -> bool {
         let hash = java_hash(id);
         hash < 0 && (hash & i32::MAX) % self.count != self.partition_for(id)
     }

@@ -23,7 +23,7 @@ pub async fn until_durable(durable: Durable) -> Result<(), ErrorCode> {
 }
 
 /// The error for a client that asked a coordinator, and not for this partition.
-pub fn append_error_code(error: &AppendError) -> ErrorCode {
+pub(crate) fn append_error_code(error: &AppendError) -> ErrorCode {
     match error {
         AppendError::NotLeader => ErrorCode::NotCoordinator,
         _ => ErrorCode::CoordinatorNotAvailable,

@@ -21,7 +21,7 @@ const METADATA_DELAY_MS: i64 = 3000;
 
 /// The partitions of a coordinator's topic as they are now.
 #[derive(Debug, Default)]
-pub struct PartitionsNow {
+pub(crate) struct PartitionsNow {
     /// The number of partitions; 0 if the topic does not exist.
     pub count: usize,
     pub led: Vec<Leadership>,
@@ -31,7 +31,7 @@ pub struct PartitionsNow {
 
 impl PartitionsNow {
     /// The partitions of a coordinator's topic that this broker leads now.
-    pub fn of(storage: &Storage, topic: CoordinatorTopic) -> PartitionsNow {
+    pub(crate) fn of(storage: &Storage, topic: CoordinatorTopic) -> PartitionsNow {
         let mut now = PartitionsNow::default();
         let Some(logs) = storage.partitions.topic(topic.name()) else { return now };
         let image = storage.image();
@@ -63,7 +63,7 @@ struct LedPartition<S> {
 
 /// The led partitions with their states `S`.
 #[derive(Debug)]
-pub struct LedPartitions<S>(RwLock<Led<S>>);
+pub(crate) struct LedPartitions<S>(RwLock<Led<S>>);
 
 #[derive(Debug)]
 struct Led<S> {
@@ -89,7 +89,7 @@ impl<S> LedPartitions<S> {
     /// longer leads, and returns those to load. `read` is called once no other change is under way.
     ///
     /// More partitions mean that ids belong to other ones. All of them are loaded again then.
-    pub fn follow(&self, read: impl FnOnce() -> PartitionsNow) -> Vec<Leadership> {
+    pub(crate) fn follow(&self, read: impl FnOnce() -> PartitionsNow) -> Vec<Leadership> {
         let mut led = self.0.write();
         let PartitionsNow { count, led: now, offline } = read();
         let partitioner = IdPartitioner::new(count);
@@ -123,7 +123,7 @@ impl<S> LedPartitions<S> {
 
     /// Passes each batch of a partition to `replay`, up to the log end offset. Returns false if that
     /// fails, or if the leadership is not the newest one any more. Blocking.
-    pub fn replay<E: std::error::Error + 'static>(
+    pub(crate) fn replay<E: std::error::Error + 'static>(
         &self,
         leadership: &Leadership,
         mut replay: impl FnMut(&Batch) -> Result<(), LoadError<E>>,
@@ -145,7 +145,7 @@ impl<S> LedPartitions<S> {
     }
 
     /// Whether a leadership is still the newest one of its partition.
-    pub fn is_current(&self, leadership: &Leadership) -> bool {
+    pub(crate) fn is_current(&self, leadership: &Leadership) -> bool {
         let led = self.0.read();
         let newest = led.by_index.get(&leadership.index()).and_then(|it| it.leadership.as_ref());
         newest.is_some_and(|newest| newest.is(leadership))
@@ -153,7 +153,7 @@ impl<S> LedPartitions<S> {
 
     /// Serves a partition from now on, or refuses it with an error. Returns false, and changes
     /// nothing, if a newer leadership or a loss of the leadership has superseded this one.
-    pub fn loaded(&self, leadership: &Leadership, state: Result<Arc<S>, ErrorCode>) -> bool {
+    pub(crate) fn loaded(&self, leadership: &Leadership, state: Result<Arc<S>, ErrorCode>) -> bool {
         let mut led = self.0.write();
         let partition = led.by_index.get_mut(&leadership.index());
         let is_newest = |it: &&mut LedPartition<S>| {
@@ -166,7 +166,7 @@ impl<S> LedPartitions<S> {
         true
     }
 
-    pub fn partitioner(&self) -> Option<IdPartitioner> {
+    pub(crate) fn partitioner(&self) -> Option<IdPartitioner> {
         self.0.read().partitioner
     }
 
@@ -175,7 +175,7 @@ impl<S> LedPartitions<S> {
     /// # Errors
     /// NOT_COORDINATOR if another broker leads the partition; COORDINATOR_LOAD_IN_PROGRESS;
     /// COORDINATOR_NOT_AVAILABLE if the topic does not exist or the partition cannot be read.
-    pub fn find(&self, id: &str) -> Result<Arc<S>, ErrorCode> {
+    pub(crate) fn find(&self, id: &str) -> Result<Arc<S>, ErrorCode> {
         let led = self.0.read();
         let partitioner = led.partitioner.ok_or(ErrorCode::CoordinatorNotAvailable)?;
         led.at(partitioner.partition_for(id))
@@ -187,7 +187,7 @@ impl<S> LedPartitions<S> {
     ///
     /// # Errors
     /// As [`LedPartitions::find`].
-    pub fn find_for_client(
+    pub(crate) fn find_for_client(
         &self,
         storage: &Storage,
         topic: CoordinatorTopic,
@@ -213,12 +213,12 @@ impl<S> LedPartitions<S> {
     ///
     /// # Errors
     /// As [`LedPartitions::find`].
-    pub fn at(&self, index: i32) -> Result<Arc<S>, ErrorCode> {
+    pub(crate) fn at(&self, index: i32) -> Result<Arc<S>, ErrorCode> {
         self.0.read().at(index)
     }
 
     /// The states of all loaded partitions.
-    pub fn all(&self) -> Vec<Arc<S>> {
+    pub(crate) fn all(&self) -> Vec<Arc<S>> {
         let led = self.0.read();
         led.by_index
             .values()
@@ -227,7 +227,7 @@ impl<S> LedPartitions<S> {
     }
 
     /// Whether some partitions cannot be read.
-    pub fn has_unavailable(&self) -> bool {
+    pub(crate) fn has_unavailable(&self) -> bool {
         self.0
             .read()
             .by_index
@@ -236,7 +236,7 @@ impl<S> LedPartitions<S> {
     }
 
     /// Whether some partitions are not loaded yet.
-    pub fn is_loading(&self) -> bool {
+    pub(crate) fn is_loading(&self) -> bool {
         let is_loading = |partition: &LedPartition<S>| {
             matches!(partition.state, Err(ErrorCode::CoordinatorLoadInProgress))
         };

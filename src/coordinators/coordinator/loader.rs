@@ -88,7 +88,7 @@ impl Loader {
 }
 
 /// Whether this broker knows every group and every transaction.
-pub fn is_single_node(storage: &Storage) -> bool {
+pub(crate) fn is_single_node(storage: &Storage) -> bool {
     storage.config.topology() != Topology::BrokerOnly && storage.image().brokers().len() == 1
 }
 

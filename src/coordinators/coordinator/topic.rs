@@ -18,7 +18,7 @@ use klog_wire::EncodeError;
 
 const READ_BYTES: usize = 4 << 20;
 /// The limit for one decompressed batch of a coordinator's topic.
-pub const DECOMPRESSED_AT_MOST: usize = 100 << 20;
+pub(crate) const DECOMPRESSED_AT_MOST: usize = 100 << 20;
 
 /// The replicas of a partition, unless the config or the number of brokers says otherwise.
 const MOST_REPLICAS: usize = 3;
@@ -127,7 +127,7 @@ impl CoordinatorTopic {
 
 /// The reason why records do not form a valid batch.
 #[derive(Debug, thiserror::Error)]
-pub enum Unwritable {
+pub(crate) enum Unwritable {
     #[error(transparent)]
     Record(#[from] EncodeError),
     #[error(transparent)]
@@ -137,7 +137,7 @@ pub enum Unwritable {
 }
 
 /// Builds a batch of the records that `fill` appends. `None` if `fill` returns false.
-pub fn build(
+pub(crate) fn build(
     options: BatchOptions,
     fill: impl FnOnce(&mut BatchBuilder) -> Result<bool, Unwritable>,
 ) -> Result<Option<Batch>, Unwritable> {
@@ -150,7 +150,7 @@ pub fn build(
 
 /// The reason why a partition cannot be loaded.
 #[derive(Debug, thiserror::Error)]
-pub enum LoadError<E: std::error::Error> {
+pub(crate) enum LoadError<E: std::error::Error> {
     #[error(transparent)]
     Log(#[from] ReadError),
     #[error("cannot read: {0}")]
@@ -169,7 +169,7 @@ pub enum LoadError<E: std::error::Error> {
 ///
 /// # Errors
 /// See [`LoadError`]. An error of `handle` ends the reading.
-pub fn read_all<E: std::error::Error>(
+pub(crate) fn read_all<E: std::error::Error>(
     partition: &Arc<Partition>,
     handle: impl FnMut(&Batch) -> Result<(), LoadError<E>>,
 ) -> Result<(), LoadError<E>> {
@@ -185,7 +185,7 @@ pub fn read_all<E: std::error::Error>(
 ///
 /// # Errors
 /// See [`LoadError`]. An error of `handle` ends the reading.
-pub fn read_between<E: std::error::Error>(
+pub(crate) fn read_between<E: std::error::Error>(
     partition: &Arc<Partition>,
     mut from: Offset,
     end: Offset,
@@ -209,7 +209,7 @@ pub fn read_between<E: std::error::Error>(
 }
 
 /// Whether a transaction marker commits; `None` for any other control record.
-pub fn marker_commits(record: &Record) -> Option<bool> {
+pub(crate) fn marker_commits(record: &Record) -> Option<bool> {
     match ControlRecord::parse(record.key.as_ref(), record.value.as_ref()) {
         Ok(ControlRecord::Commit { .. }) => Some(true),
         Ok(ControlRecord::Abort { .. }) => Some(false),

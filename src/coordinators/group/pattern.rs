@@ -12,7 +12,7 @@ const COMPILED_AT_MOST: usize = 1 << 20;
 ///
 /// # Errors
 /// A description of what is wrong with the pattern.
-pub fn compile(pattern: &str) -> Result<Regex, String> {
+pub(crate) fn compile(pattern: &str) -> Result<Regex, String> {
     if pattern.len() > LONGEST {
         return Err(format!("it has {} bytes; the limit is {LONGEST}", pattern.len()));
     }

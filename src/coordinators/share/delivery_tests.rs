@@ -4,7 +4,7 @@ use super::AckType::{Accept, Reject, Release, Renew};
 use super::*;
 use klog_base::ErrorCode;
 
-pub const RULES: DeliveryRules = DeliveryRules {
+pub(crate) const RULES: DeliveryRules = DeliveryRules {
     lock_ms: 100,
     max_deliveries: 5,
     window: 100,

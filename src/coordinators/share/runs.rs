@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 /// By first offset: the last offset and the value. Neighbours have different values.
 #[derive(Clone, Debug)]
-pub struct Runs<T>(BTreeMap<i64, (i64, T)>);
+pub(crate) struct Runs<T>(BTreeMap<i64, (i64, T)>);
 
 impl<T> Default for Runs<T> {
     fn default() -> Runs<T> {
@@ -14,24 +14,24 @@ impl<T> Default for Runs<T> {
 
 impl<T: Clone + PartialEq> Runs<T> {
     /// Each run's first offset, last offset and value.
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (i64, i64, &T)> {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (i64, i64, &T)> {
         self.0.iter().map(|(first, (last, value))| (*first, *last, value))
     }
 
     /// The parts of runs between two offsets, inclusive.
-    pub fn within(&self, first: i64, last: i64) -> impl Iterator<Item = (i64, i64, &T)> {
+    pub(crate) fn within(&self, first: i64, last: i64) -> impl Iterator<Item = (i64, i64, &T)> {
         let from = self.0.range(..=first).next_back().map_or(first, |(from, _)| *from);
         let runs = self.0.range(from..).take_while(move |(from, _)| **from <= last);
         runs.map(move |(from, (to, value))| (first.max(*from), last.min(*to), value))
             .filter(|(from, to, _)| from <= to)
     }
 
-    pub fn remove_first(&mut self) {
+    pub(crate) fn remove_first(&mut self) {
         self.0.pop_first();
     }
 
     /// Gives each offset between these two, inclusive, a value that depends on its old one.
-    pub fn update(&mut self, first: i64, last: i64, new: impl Fn(Option<&T>) -> T) {
+    pub(crate) fn update(&mut self, first: i64, last: i64, new: impl Fn(Option<&T>) -> T) {
         let (mut parts, mut next) = (Vec::new(), first);
         for (from, to, value) in self.within(first, last) {
             parts.extend((next < from).then(|| (next, from - 1, new(None))));
@@ -43,7 +43,7 @@ impl<T: Clone + PartialEq> Runs<T> {
     }
 
     /// Gives all offsets between these two, inclusive, one value.
-    pub fn set(&mut self, mut first: i64, mut last: i64, value: T) {
+    pub(crate) fn set(&mut self, mut first: i64, mut last: i64, value: T) {
         self.split(first);
         self.split(last + 1);
         while let Some((from, _)) = self.0.range(first..=last).next() {

@@ -22,9 +22,10 @@ use crate::segment::{Segment, TimestampOffset};
 use crate::truncation_count::SeenTruncations;
 use klog_base::{Millis, Offset, quoted};
 use klog_os::{Disk, DiskFile};
-pub use read_result::{Interrupt, Read};
+pub(crate) use read_result::Interrupt;
+pub use read_result::Read;
 use txn_index::TxnIndexClaim;
-pub use unchecked_ranges::UncheckedRanges;
+pub(crate) use unchecked_ranges::UncheckedRanges;
 
 /// Smallest range of one check. The next fetch most likely continues where this one ends.
 const READ_AHEAD: u64 = 1 << 20;

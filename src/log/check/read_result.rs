@@ -55,7 +55,7 @@ impl<T> Read<T> {
 
 /// Ends a read early, so that `?` works for checks and errors alike.
 #[derive(Debug)]
-pub enum Interrupt {
+pub(crate) enum Interrupt {
     Check(Box<SegmentCheck>),
     Error(ReadError),
 }

@@ -22,7 +22,7 @@ use crate::scan::{ChecksumScan, ScanError};
 
 /// The content of a transaction index, to be compared with the batches of its segment.
 #[derive(Clone, Debug)]
-pub struct TxnIndexClaim {
+pub(crate) struct TxnIndexClaim {
     entries: Vec<TxnIndexEntry>,
     /// The producer states where the segment begins.
     producers: Arc<ProducerStates>,

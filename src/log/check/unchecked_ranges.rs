@@ -5,29 +5,29 @@ use klog_base::Protection;
 /// In ascending order, not empty, with gaps between them. Each begins at a batch or where an
 /// earlier range ended.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct UncheckedRanges {
+pub(crate) struct UncheckedRanges {
     stretches: Vec<(u64, u64)>,
 }
 
 impl UncheckedRanges {
-    pub fn below(end: u64) -> UncheckedRanges {
+    pub(crate) fn below(end: u64) -> UncheckedRanges {
         let is_checked = end == 0 || Protection::Checksums.is_off();
         let stretches = if is_checked { Vec::new() } else { vec![(0, end)] };
         UncheckedRanges { stretches }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.stretches.is_empty()
     }
 
     /// The first unchecked range that ends above `position`, without its part below `position`.
-    pub fn from(&self, position: u64) -> Option<(u64, u64)> {
+    pub(crate) fn from(&self, position: u64) -> Option<(u64, u64)> {
         let at = self.stretches.partition_point(|(_, end)| *end <= position);
         self.stretches.get(at).map(|(start, end)| (position.max(*start), *end))
     }
 
     /// Marks `start..end` as checked.
-    pub fn remove(&mut self, start: u64, end: u64) {
+    pub(crate) fn remove(&mut self, start: u64, end: u64) {
         let mut left = Vec::with_capacity(self.stretches.len() + 1);
         for (first, last) in self.stretches.drain(..) {
             let parts = [(first, last.min(start)), (first.max(end), last)];

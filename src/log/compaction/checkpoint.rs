@@ -11,7 +11,7 @@ use klog_base::{Offset, TopicPartition};
 use klog_os::Disk;
 
 #[derive(Debug)]
-pub struct CleanerCheckpoint {
+pub(crate) struct CleanerCheckpoint {
     path: PathBuf,
     points: Mutex<PartitionOffsets>,
     /// The new ends of logs that were truncated since their last compaction. The next result may be
@@ -22,7 +22,7 @@ pub struct CleanerCheckpoint {
 impl CleanerCheckpoint {
     /// Reads the checkpoint in `folder`. If it is missing or damaged, all logs are compacted from
     /// their start again, which changes nothing.
-    pub fn load(disk: &dyn Disk, folder: &Path) -> Result<CleanerCheckpoint, StorageError> {
+    pub(crate) fn load(disk: &dyn Disk, folder: &Path) -> Result<CleanerCheckpoint, StorageError> {
         let path = folder.join(CLEANER_CHECKPOINT);
         let points = match checkpoint_file::read_offsets(disk, &path)? {
             Checkpoint::Damaged(detail) => {
@@ -35,7 +35,7 @@ impl CleanerCheckpoint {
         Ok(CleanerCheckpoint { path, points: Mutex::new(points), truncated: Mutex::default() })
     }
 
-    pub fn of(&self, partition: &TopicPartition) -> Offset {
+    pub(crate) fn of(&self, partition: &TopicPartition) -> Offset {
         self.points.lock().get(partition).copied().unwrap_or_default()
     }
 
@@ -43,7 +43,7 @@ impl CleanerCheckpoint {
     ///
     /// # Errors
     /// The log will be compacted again.
-    pub fn set(
+    pub(crate) fn set(
         &self,
         disk: &dyn Disk,
         at: &TopicPartition,
@@ -56,7 +56,7 @@ impl CleanerCheckpoint {
     }
 
     /// Lowers the offset of a log that will be truncated to `end`, durably.
-    pub fn truncate(
+    pub(crate) fn truncate(
         &self,
         disk: &dyn Disk,
         at: &TopicPartition,
@@ -74,7 +74,11 @@ impl CleanerCheckpoint {
     }
 
     /// Removes the entry of an earlier log with the same name, durably.
-    pub fn begin(&self, disk: &dyn Disk, partition: &TopicPartition) -> Result<(), StorageError> {
+    pub(crate) fn begin(
+        &self,
+        disk: &dyn Disk,
+        partition: &TopicPartition,
+    ) -> Result<(), StorageError> {
         let mut points = self.points.lock();
         self.truncated.lock().remove(partition);
         let Some(known) = points.remove(partition) else { return Ok(()) };

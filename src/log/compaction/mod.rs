@@ -23,7 +23,7 @@ mod transaction_tests;
 mod txn_metadata;
 mod write;
 
-pub use checkpoint::CleanerCheckpoint;
+pub(crate) use checkpoint::CleanerCheckpoint;
 pub use dirty_range::DirtyRange;
 pub use plan::{CleanLimits, CleanPlan, KeyOffsets};
 pub(super) use recovery::finish_swaps;
@@ -58,4 +58,4 @@ pub enum CleanError {
 
 /// Called with the number of bytes that were read or written. Delays the cleaner to limit its
 /// speed; returns false to stop it.
-pub type Throttle<'a> = dyn FnMut(u64) -> bool + 'a;
+pub(crate) type Throttle<'a> = dyn FnMut(u64) -> bool + 'a;

@@ -4,7 +4,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 
 /// A hash and an offset.
-pub const SLOT_BYTES: u64 = 24;
+pub(crate) const SLOT_BYTES: u64 = 24;
 
 #[derive(Clone, Copy)]
 struct Slot {
@@ -17,7 +17,7 @@ struct Slot {
 ///
 /// Two given keys have the same hash with a probability of 2^-128. The hash function has a random
 /// key, so clients cannot construct such a pair.
-pub struct OffsetMap {
+pub(crate) struct OffsetMap {
     slots: Vec<Slot>,
     most: usize,
     len: usize,
@@ -26,7 +26,7 @@ pub struct OffsetMap {
 
 impl OffsetMap {
     /// Has room for `most` keys, which fill the table up to the load factor `load`.
-    pub fn new(most: usize, load: f64) -> OffsetMap {
+    pub(crate) fn new(most: usize, load: f64) -> OffsetMap {
         let slots = ((most as f64 / load.clamp(0.01, 0.95)) as usize).max(most) + 1;
         OffsetMap {
             slots: vec![Slot { hash: (0, 0), after: 0 }; slots],
@@ -38,7 +38,7 @@ impl OffsetMap {
 
     /// Sets the last offset of `key`; offsets must ascend. Returns false if there is no room for
     /// another key.
-    pub fn put(&mut self, key: &[u8], offset: i64) -> bool {
+    pub(crate) fn put(&mut self, key: &[u8], offset: i64) -> bool {
         let (at, hash) = self.place(key);
         if self.slots[at].after == 0 {
             if self.len >= self.most {
@@ -50,7 +50,7 @@ impl OffsetMap {
         true
     }
 
-    pub fn get(&self, key: &[u8]) -> Option<i64> {
+    pub(crate) fn get(&self, key: &[u8]) -> Option<i64> {
         let slot = self.slots[self.place(key).0];
         (slot.after > 0).then(|| slot.after - 1)
     }

@@ -39,7 +39,7 @@ pub(super) struct SourceSegment {
 
 impl SourceSegment {
     /// Modification time of the file.
-    pub fn modified(&self) -> Result<Millis, StorageError> {
+    pub(crate) fn modified(&self) -> Result<Millis, StorageError> {
         self.file.modified().map_err(StorageError::at("stat", &*self.path))
     }
 }
@@ -235,12 +235,12 @@ pub(super) struct SourceReader<'a> {
 }
 
 impl<'a> SourceReader<'a> {
-    pub fn new(source: &'a SourceSegment) -> SourceReader<'a> {
+    pub(crate) fn new(source: &'a SourceSegment) -> SourceReader<'a> {
         let scan = HeaderScan::new(source.file.clone(), &source.path, 0, source.size);
         SourceReader { source, scan, expected: source.base }
     }
 
-    pub fn next(&mut self) -> Result<Option<(FileBatch, Batch)>, CleanError> {
+    pub(crate) fn next(&mut self) -> Result<Option<(FileBatch, Batch)>, CleanError> {
         let found = match self.scan.next() {
             Ok(None) => return Ok(None),
             Ok(Some(found)) => found,
@@ -268,13 +268,17 @@ impl<'a> SourceReader<'a> {
         Ok(Some((found, batch)))
     }
 
-    pub fn records(&self, found: &FileBatch, batch: &Batch) -> Result<Vec<Record>, CleanError> {
+    pub(crate) fn records(
+        &self,
+        found: &FileBatch,
+        batch: &Batch,
+    ) -> Result<Vec<Record>, CleanError> {
         let base = batch.header().base_offset;
         let read = records(batch, MAX_DECOMPRESSED_BYTES).and_then(Iterator::collect);
         read.map_err(|error| self.unfit(found.position, base, error))
     }
 
-    pub fn unfit(&self, position: u64, offset: i64, detail: impl ToString) -> CleanError {
+    pub(crate) fn unfit(&self, position: u64, offset: i64, detail: impl ToString) -> CleanError {
         let (file, detail) = (self.source.path.to_path_buf(), detail.to_string());
         CleanError::Unfit { file, position, offset, detail }
     }

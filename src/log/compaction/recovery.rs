@@ -20,7 +20,7 @@ use klog_os::{Disk, OpenMode};
 ///
 /// # Errors
 /// `Damaged` if the new segment cannot be read; `Storage` for a failed file operation.
-pub fn finish_swaps(disk: &dyn Disk, folder: &Path) -> Result<(), OpenError> {
+pub(crate) fn finish_swaps(disk: &dyn Disk, folder: &Path) -> Result<(), OpenError> {
     let names: Vec<String> = list(disk, folder)?;
     let ending =
         |end: &str| -> Vec<i64> { names.iter().filter_map(|name| offset_of(name, end)).collect() };

@@ -48,7 +48,12 @@ pub(super) fn partition() -> TopicPartition {
 pub(super) type Write = (u8, Option<Vec<u8>>);
 
 impl Fixture {
-    pub fn append(&mut self, writes: &[Write], codec: Codec, producer: BatchProducer) -> i64 {
+    pub(crate) fn append(
+        &mut self,
+        writes: &[Write],
+        codec: Codec,
+        producer: BatchProducer,
+    ) -> i64 {
         let options = BatchOptions { codec, producer, ..BatchOptions::default() };
         let mut builder = BatchBuilder::new(options);
         for (key, value) in writes {
@@ -61,7 +66,7 @@ impl Fixture {
         placed.base_offset.get()
     }
 
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if let Some(plan) = self.log.flush_plan().unwrap() {
             plan.run().unwrap();
             self.log.flushed(plan.up_to());
@@ -69,13 +74,13 @@ impl Fixture {
     }
 
     /// Compacts the whole log again.
-    pub fn clean_again(&mut self, now: i64) {
+    pub(crate) fn clean_again(&mut self, now: i64) {
         self.dir.set_cleaner_offset(&partition(), Offset::ZERO).unwrap();
         self.clean(now, 100);
     }
 
     /// Compacts once. Returns the number of replaced groups.
-    pub fn clean(&mut self, now: i64, keys: u64) -> usize {
+    pub(crate) fn clean(&mut self, now: i64, keys: u64) -> usize {
         self.flush();
         self.log.check_all().unwrap();
         let cleaned = self.dir.cleaner_offset(&partition());

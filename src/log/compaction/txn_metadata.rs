@@ -11,13 +11,13 @@ use klog_record::{Batch, BatchHeader};
 
 /// The aborted transactions in the compacted range, by producer, in order of offset.
 #[derive(Debug, Default)]
-pub struct AbortedTxns {
+pub(crate) struct AbortedTxns {
     by_producer: HashMap<i64, Vec<AbortedTxn>>,
 }
 
 impl AbortedTxns {
     /// `entries` must be in order of their markers.
-    pub fn new(entries: impl Iterator<Item = TxnIndexEntry>) -> AbortedTxns {
+    pub(crate) fn new(entries: impl Iterator<Item = TxnIndexEntry>) -> AbortedTxns {
         let mut by_producer: HashMap<i64, Vec<AbortedTxn>> = HashMap::new();
         for TxnIndexEntry { aborted, .. } in entries {
             by_producer.entry(aborted.producer_id).or_default().push(aborted);
@@ -26,7 +26,7 @@ impl AbortedTxns {
     }
 
     /// Whether a batch belongs to an aborted transaction.
-    pub fn hold(&self, header: &BatchHeader) -> bool {
+    pub(crate) fn hold(&self, header: &BatchHeader) -> bool {
         let Some(all) = self.by_producer.get(&header.producer_id) else { return false };
         let at = all.partition_point(|aborted| aborted.last_offset < header.base_offset);
         let reaches = all.get(at).is_some_and(|aborted| aborted.first_offset <= header.base_offset);
@@ -36,7 +36,7 @@ impl AbortedTxns {
 
 /// Transaction state that is passed from batch to batch, across all groups.
 #[derive(Debug, Default)]
-pub struct CleanedTxnMetadata {
+pub(crate) struct CleanedTxnMetadata {
     /// Producers with a transactional batch since their last marker.
     wrote: HashSet<i64>,
     /// Producer states after the remaining batches.
@@ -48,13 +48,13 @@ pub struct CleanedTxnMetadata {
 impl CleanedTxnMetadata {
     /// Begins a group, with the producer states of the snapshot at its beginning. Without a
     /// snapshot, the states after the last group count.
-    pub fn begin_group(&mut self, known: Option<ProducerStates>) {
+    pub(crate) fn begin_group(&mut self, known: Option<ProducerStates>) {
         self.producers = known.unwrap_or_else(|| std::mem::take(&mut self.producers));
         self.entries.clear();
     }
 
     /// Adds a data batch from the old segments.
-    pub fn read(&mut self, header: &BatchHeader) {
+    pub(crate) fn read(&mut self, header: &BatchHeader) {
         if header.is_transactional() {
             self.wrote.insert(header.producer_id);
         }
@@ -63,13 +63,13 @@ impl CleanedTxnMetadata {
     /// Adds a marker from the old segments. Returns whether it is obsolete: no batch of the
     /// transaction is left, and no snapshot has the transaction open. Without its marker, such a
     /// transaction would stay open for ever.
-    pub fn is_obsolete_marker(&mut self, header: &BatchHeader) -> bool {
+    pub(crate) fn is_obsolete_marker(&mut self, header: &BatchHeader) -> bool {
         !self.wrote.remove(&header.producer_id)
             && self.producers.started(header.producer_id).is_none()
     }
 
     /// Adds a batch that remains.
-    pub fn kept(&mut self, batch: &Batch) {
+    pub(crate) fn kept(&mut self, batch: &Batch) {
         let header = batch.header();
         if !header.is_control() {
             self.producers.note(header, header.base_offset, header.max_timestamp);
@@ -79,7 +79,7 @@ impl CleanedTxnMetadata {
     }
 
     /// In order of offset.
-    pub fn entries(&self) -> &[TxnIndexEntry] {
+    pub(crate) fn entries(&self) -> &[TxnIndexEntry] {
         &self.entries
     }
 }

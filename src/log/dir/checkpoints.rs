@@ -17,7 +17,7 @@ use klog_os::Disk;
 
 /// The checkpoints of one directory, as loaded at the start and as written since.
 #[derive(Debug)]
-pub struct DirCheckpoints {
+pub(crate) struct DirCheckpoints {
     /// From the last shutdown; `None` if the file is lost. A log without an entry was created after
     /// the last checkpoint.
     points: Option<PartitionOffsets>,
@@ -49,7 +49,11 @@ struct State {
 impl DirCheckpoints {
     /// Reads the checkpoints in `folder`. A `new` directory gets empty ones, so that a missing file
     /// always means a lost one.
-    pub fn load(disk: &dyn Disk, folder: &Path, new: bool) -> Result<DirCheckpoints, StorageError> {
+    pub(crate) fn load(
+        disk: &dyn Disk,
+        folder: &Path,
+        new: bool,
+    ) -> Result<DirCheckpoints, StorageError> {
         let read = |name: &str| checkpoint_file::read_offsets(disk, &folder.join(name));
         let points = match read(RECOVERY_POINT_CHECKPOINT)? {
             Checkpoint::Read(points) => Some(points),
@@ -83,12 +87,12 @@ impl DirCheckpoints {
     }
 
     /// Whether the recovery points are known.
-    pub fn has_points(&self) -> bool {
+    pub(crate) fn has_points(&self) -> bool {
         self.points.is_some()
     }
 
     /// The recovery point, if known, and the log start offset.
-    pub fn of(&self, partition: &TopicPartition) -> (Option<Offset>, Offset) {
+    pub(crate) fn of(&self, partition: &TopicPartition) -> (Option<Offset>, Offset) {
         if let Some(offsets) = self.restored.lock().get(partition) {
             return (Some(offsets.recovery_point), offsets.start);
         }
@@ -97,7 +101,11 @@ impl DirCheckpoints {
     }
 
     /// Removes the entries of an earlier log with the same name, durably.
-    pub fn begin(&self, disk: &dyn Disk, partition: &TopicPartition) -> Result<(), StorageError> {
+    pub(crate) fn begin(
+        &self,
+        disk: &dyn Disk,
+        partition: &TopicPartition,
+    ) -> Result<(), StorageError> {
         let mut state = self.state.lock();
         state.points.remove(disk, partition)?;
         state.starts.remove(disk, partition)?;
@@ -106,7 +114,7 @@ impl DirCheckpoints {
     }
 
     /// Adds the entries of logs that come back from the trash, durably.
-    pub fn restore<'a>(
+    pub(crate) fn restore<'a>(
         &self,
         disk: &dyn Disk,
         logs: impl Iterator<Item = (&'a TopicPartition, LogOffsets)> + Clone,
@@ -130,7 +138,7 @@ impl DirCheckpoints {
         Ok(())
     }
 
-    pub fn is_restored(&self, partition: &TopicPartition) -> bool {
+    pub(crate) fn is_restored(&self, partition: &TopicPartition) -> bool {
         self.restored.lock().contains_key(partition)
     }
 
@@ -139,7 +147,7 @@ impl DirCheckpoints {
     /// With an old recovery point, the next start would take records that are appended from now on
     /// for durable ones, and a torn one for damage. With an old cleaner offset, compaction would
     /// skip these records.
-    pub fn truncate(
+    pub(crate) fn truncate(
         &self,
         disk: &dyn Disk,
         partition: &TopicPartition,
@@ -153,7 +161,7 @@ impl DirCheckpoints {
     }
 
     /// Lowers the log start offset of a log that was emptied and begins again at `start`, durably.
-    pub fn lower_start(
+    pub(crate) fn lower_start(
         &self,
         disk: &dyn Disk,
         partition: &TopicPartition,
@@ -163,12 +171,12 @@ impl DirCheckpoints {
     }
 
     /// Adds a partition of this directory, before its log is opened.
-    pub fn open(&self, partition: &TopicPartition) {
+    pub(crate) fn open(&self, partition: &TopicPartition) {
         self.state.lock().present.insert(partition.clone());
     }
 
     /// Removes a partition whose log was deleted or renamed.
-    pub fn forget(&self, partition: &TopicPartition) {
+    pub(crate) fn forget(&self, partition: &TopicPartition) {
         let mut state = self.state.lock();
         state.present.remove(partition);
         self.restored.lock().remove(partition);
@@ -179,24 +187,24 @@ impl DirCheckpoints {
 
     /// Whether a log of this name had records at the last shutdown and was not deleted since. If
     /// there are no files of it, they are lost.
-    pub fn is_expected(&self, partition: &TopicPartition) -> bool {
+    pub(crate) fn is_expected(&self, partition: &TopicPartition) -> bool {
         let (point, start) = self.of(partition);
         point > Some(start) && !self.state.lock().deleted.contains(partition)
     }
 
     /// All logs that are expected.
-    pub fn expected(&self) -> Vec<TopicPartition> {
+    pub(crate) fn expected(&self) -> Vec<TopicPartition> {
         let all = self.points.iter().flat_map(|points| points.keys());
         all.filter(|partition| self.is_expected(partition)).cloned().collect()
     }
 
     /// Whether the last checkpoints included all logs of this directory.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.state.lock().complete
     }
 
     /// Call this before the offsets for [`DirCheckpoints::write`] are collected.
-    pub fn begin_collecting(&self) {
+    pub(crate) fn begin_collecting(&self) {
         self.state.lock().truncated.clear();
     }
 
@@ -205,7 +213,7 @@ impl DirCheckpoints {
     /// Logs that are missing in `points`, because they are damaged or could not be opened, keep
     /// their old entries. If the old recovery points are lost, the file is only written once all
     /// logs are included: a log without an entry would count as new.
-    pub fn write(
+    pub(crate) fn write(
         &self,
         disk: &dyn Disk,
         points: &PartitionOffsets,

@@ -24,7 +24,7 @@ use crate::file_names::{
     CLEAN_SHUTDOWN, DELETE_DIR_SUFFIX, FSYNC_FAILED, LOCK, PARTITION_METADATA,
 };
 use crate::recovery::{RecoveryReport, RecoveryStart};
-pub use checkpoints::DirCheckpoints;
+pub(crate) use checkpoints::DirCheckpoints;
 pub use future_folder::FutureFolder;
 use klog_base::{Offset, TopicId, TopicPartition, with_causes};
 use klog_config::TopicConfig;

@@ -22,7 +22,8 @@ use std::path::{Path, PathBuf};
 use crate::error::StorageError;
 use klog_os::event_loops::aside;
 use klog_os::{Disk, FileSlice, OpenMode};
-pub use txn_index::{AbortedTxn, TxnIndexEntry, TxnIndexState, are_sound};
+pub use txn_index::{AbortedTxn, TxnIndexEntry};
+pub(crate) use txn_index::{TxnIndexState, are_sound};
 
 pub trait IndexEntry: Copy + PartialEq + std::fmt::Debug {
     /// Size in bytes.
@@ -90,7 +91,7 @@ fn be32(bytes: &[u8]) -> u32 {
 
 /// An index file and, while its segment is active, its entries.
 #[derive(Debug)]
-pub struct Index<E> {
+pub(crate) struct Index<E> {
     path: PathBuf,
     /// The entries while the segment is active; `None` once it is sealed.
     live: Option<Vec<E>>,
@@ -103,23 +104,23 @@ pub struct Index<E> {
 
 impl<E: IndexEntry> Index<E> {
     /// An empty index. The content of an existing file will be overwritten.
-    pub fn fresh(path: PathBuf) -> Index<E> {
+    pub(crate) fn fresh(path: PathBuf) -> Index<E> {
         Index { path, live: Some(Vec::new()), written: 0, exact: false, entry: PhantomData }
     }
 
     /// The index of a sealed segment.
-    pub fn sealed(path: PathBuf) -> Index<E> {
+    pub(crate) fn sealed(path: PathBuf) -> Index<E> {
         Index { path, live: None, written: 0, exact: false, entry: PhantomData }
     }
 
     /// The index of an active segment, rebuilt from its batches. The file will be rewritten.
-    pub fn rebuilt(path: PathBuf, entries: Vec<E>) -> Index<E> {
+    pub(crate) fn rebuilt(path: PathBuf, entries: Vec<E>) -> Index<E> {
         Index { path, live: Some(entries), written: 0, exact: false, entry: PhantomData }
     }
 
     /// Reads the file in order to append to it again. `None` if it is missing or invalid and has to
     /// be rebuilt.
-    pub fn load(path: PathBuf, disk: &dyn Disk) -> Result<Option<Index<E>>, StorageError> {
+    pub(crate) fn load(path: PathBuf, disk: &dyn Disk) -> Result<Option<Index<E>>, StorageError> {
         let Some(bytes) = disk.read(&path).map_err(StorageError::at("read", &path))? else {
             return Ok(None);
         };
@@ -130,7 +131,7 @@ impl<E: IndexEntry> Index<E> {
 
     /// Reads the entries of a sealed index into memory, so that it can grow again. Returns false if
     /// the file is missing or invalid.
-    pub fn reopen(&mut self, disk: &dyn Disk) -> Result<bool, StorageError> {
+    pub(crate) fn reopen(&mut self, disk: &dyn Disk) -> Result<bool, StorageError> {
         if self.live.is_some() {
             return Ok(true);
         }
@@ -141,7 +142,7 @@ impl<E: IndexEntry> Index<E> {
     }
 
     /// Drops the entries of an active index from the first one on for which `keep` is false.
-    pub fn keep_while(&mut self, keep: impl Fn(E) -> bool) {
+    pub(crate) fn keep_while(&mut self, keep: impl Fn(E) -> bool) {
         let live = self.live.as_mut().expect("only the active segment's index is truncated");
         let kept = live.partition_point(|entry| keep(*entry));
         live.truncate(kept);
@@ -151,7 +152,7 @@ impl<E: IndexEntry> Index<E> {
 
     /// Whether the file of a sealed index exists and has whole entries. A lookup verifies the
     /// entries it uses.
-    pub fn is_plausible(&self, disk: &dyn Disk) -> Result<bool, StorageError> {
+    pub(crate) fn is_plausible(&self, disk: &dyn Disk) -> Result<bool, StorageError> {
         match disk.open(&self.path, OpenMode::Read) {
             Ok(file) => {
                 let length = file.len().map_err(StorageError::at("stat", &self.path))?;
@@ -162,17 +163,17 @@ impl<E: IndexEntry> Index<E> {
         }
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Call this after the file was renamed.
-    pub fn set_path(&mut self, path: PathBuf) {
+    pub(crate) fn set_path(&mut self, path: PathBuf) {
         self.path = path;
     }
 
     /// Adds an entry to an active index, unless it is invalid after the last one.
-    pub fn push(&mut self, entry: E) {
+    pub(crate) fn push(&mut self, entry: E) {
         let live = self.live.as_mut().expect("only the active segment's index grows");
         if live.last().is_none_or(|last| entry.follows(*last)) {
             live.push(entry);
@@ -180,13 +181,13 @@ impl<E: IndexEntry> Index<E> {
     }
 
     /// Size of the entries in memory.
-    pub fn live_bytes(&self) -> usize {
+    pub(crate) fn live_bytes(&self) -> usize {
         self.live.as_ref().map_or(0, |live| live.len() * E::LEN)
     }
 
     /// Calls `read` with the entries: those in memory, or those of a sealed file, mapped for the
     /// call.
-    pub fn with<R>(
+    pub(crate) fn with<R>(
         &self,
         disk: &dyn Disk,
         read: impl FnOnce(Entries<'_, E>) -> R,
@@ -221,7 +222,7 @@ impl<E: IndexEntry> Index<E> {
 
     /// Appends the missing entries to the file in one write. The first call also truncates old
     /// content.
-    pub fn write(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn write(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         let Some(live) = &self.live else { return Ok(()) };
         if self.exact && self.written == live.len() {
             return Ok(());
@@ -244,7 +245,7 @@ impl<E: IndexEntry> Index<E> {
     }
 
     /// Like [`Index::write`], but creates no file for an index without entries.
-    pub fn write_any(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn write_any(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         match &self.live {
             Some(live) if live.is_empty() && !self.exact => {
                 self.truncate_file(disk)?;
@@ -260,13 +261,13 @@ impl<E: IndexEntry> Index<E> {
     ///
     /// # Errors
     /// A failed fsync is final for the log directory.
-    pub fn sync_any(&self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn sync_any(&self, disk: &dyn Disk) -> Result<(), StorageError> {
         if self.live.as_ref().is_some_and(Vec::is_empty) { Ok(()) } else { self.sync(disk) }
     }
 
     /// # Errors
     /// A failed fsync is final for the log directory.
-    pub fn sync(&self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn sync(&self, disk: &dyn Disk) -> Result<(), StorageError> {
         let file = disk.open(&self.path, OpenMode::Read);
         let file = file.map_err(StorageError::at("open", &self.path))?;
         file.sync_data().map_err(StorageError::at("fdatasync", &self.path))
@@ -276,7 +277,7 @@ impl<E: IndexEntry> Index<E> {
     ///
     /// # Errors
     /// The call can be repeated.
-    pub fn replace(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn replace(&mut self, disk: &dyn Disk) -> Result<(), StorageError> {
         if self.written > 0 {
             self.write(disk)?;
             return self.sync(disk);
@@ -290,7 +291,7 @@ impl<E: IndexEntry> Index<E> {
     }
 
     /// Truncates the file of an active index, durably, to the entries that were loaded from it.
-    pub fn truncate_file(&self, disk: &dyn Disk) -> Result<(), StorageError> {
+    pub(crate) fn truncate_file(&self, disk: &dyn Disk) -> Result<(), StorageError> {
         let file = match disk.open(&self.path, OpenMode::Write) {
             Ok(file) => file,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -305,27 +306,27 @@ impl<E: IndexEntry> Index<E> {
     }
 
     /// Drops the entries from memory. The file has them.
-    pub fn drop_entries(&mut self) {
+    pub(crate) fn drop_entries(&mut self) {
         self.live = None;
     }
 }
 
 /// The entries of an index.
-pub enum Entries<'a, E> {
+pub(crate) enum Entries<'a, E> {
     Live(&'a [E]),
     /// The bytes of a file.
     File(&'a [u8]),
 }
 
 impl<E: IndexEntry> Entries<'_, E> {
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         match self {
             Entries::Live(entries) => entries.len(),
             Entries::File(bytes) => bytes.len() / E::LEN,
         }
     }
 
-    pub fn get(&self, at: usize) -> E {
+    pub(crate) fn get(&self, at: usize) -> E {
         match self {
             Entries::Live(entries) => entries[at],
             Entries::File(bytes) => E::read(&bytes[at * E::LEN..(at + 1) * E::LEN]),
@@ -334,13 +335,13 @@ impl<E: IndexEntry> Entries<'_, E> {
 
     /// The last entry for which `before` is true. `before` must be true for a prefix of the entries
     /// only.
-    pub fn last_where(&self, before: impl Fn(E) -> bool) -> Option<E> {
+    pub(crate) fn last_where(&self, before: impl Fn(E) -> bool) -> Option<E> {
         self.count_where(before).checked_sub(1).map(|at| self.get(at))
     }
 
     /// The number of entries for which `before` is true. `before` must be true for a prefix of them
     /// only.
-    pub fn count_where(&self, before: impl Fn(E) -> bool) -> usize {
+    pub(crate) fn count_where(&self, before: impl Fn(E) -> bool) -> usize {
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
@@ -349,7 +350,7 @@ impl<E: IndexEntry> Entries<'_, E> {
         low
     }
 
-    pub fn last(&self) -> Option<E> {
+    pub(crate) fn last(&self) -> Option<E> {
         self.len().checked_sub(1).map(|at| self.get(at))
     }
 }

@@ -67,20 +67,20 @@ impl IndexEntry for TxnIndexEntry {
 }
 
 /// The entries whose transactions end at or above `from`.
-pub fn entries_from(entries: &Entries<'_, TxnIndexEntry>, from: i64) -> Vec<TxnIndexEntry> {
+pub(crate) fn entries_from(entries: &Entries<'_, TxnIndexEntry>, from: i64) -> Vec<TxnIndexEntry> {
     let below = entries.count_where(|entry| entry.aborted.last_offset < from);
     (below..entries.len()).map(|at| entries.get(at)).collect()
 }
 
 /// Whether `entries` are a valid index.
-pub fn are_sound(entries: &[TxnIndexEntry]) -> bool {
+pub(crate) fn are_sound(entries: &[TxnIndexEntry]) -> bool {
     let ascend = entries.windows(2).all(|pair| pair[1].follows(pair[0]));
     ascend && entries.iter().all(TxnIndexEntry::is_sound)
 }
 
 /// How far the transaction index of a segment is verified.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TxnIndexState {
+pub(crate) struct TxnIndexState {
     /// The index is complete and correct from this offset on.
     pub verified_from: i64,
     /// An aborted transaction ends in the segment, so a check has to replay all of its batches.
@@ -91,19 +91,19 @@ pub struct TxnIndexState {
 
 impl TxnIndexState {
     /// For a segment that this process writes from its beginning.
-    pub fn own(base: i64) -> TxnIndexState {
+    pub(crate) fn own(base: i64) -> TxnIndexState {
         TxnIndexState { verified_from: base, needs_replay: false, last_stable_at_end: i64::MIN }
     }
 
     /// For a segment that was on disk before this start.
-    pub fn found() -> TxnIndexState {
+    pub(crate) fn found() -> TxnIndexState {
         TxnIndexState { verified_from: i64::MAX, needs_replay: false, last_stable_at_end: i64::MIN }
     }
 }
 
 impl Segment {
     /// The aborted transactions that end at or above `from`.
-    pub fn aborted_from(
+    pub(crate) fn aborted_from(
         &self,
         disk: &dyn klog_os::Disk,
         from: i64,

@@ -4,7 +4,7 @@
 //! keep the states over a restart; [`replay`] rebuilds them from the batches.
 
 mod replay;
-pub mod snapshot;
+pub(crate) mod snapshot;
 mod state;
 mod transactions;
 mod unsettled_markers;
@@ -15,9 +15,11 @@ pub use snapshot::{
     SnapshotEntry, SnapshotError, entries as snapshot_entries, read as read_producer_snapshot,
     write as write_producer_snapshot,
 };
-pub use state::{BatchMetadata, ProducerStateEntry, ProducerStates, first_offset};
+pub(crate) use state::first_offset;
+pub use state::{BatchMetadata, ProducerStateEntry, ProducerStates};
 pub use transactions::EndTxn;
 #[cfg(test)]
 pub(super) use transactions::tests as transaction_tests;
-pub use unsettled_markers::UnsettledMarkers;
-pub use verification_guard::{Verification, VerificationGuard, VerificationStates};
+pub(crate) use unsettled_markers::UnsettledMarkers;
+pub(crate) use verification_guard::VerificationStates;
+pub use verification_guard::{Verification, VerificationGuard};

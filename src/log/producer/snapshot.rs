@@ -25,7 +25,7 @@ pub fn write(disk: &dyn Disk, path: &Path, producers: &ProducerStates) -> Result
 }
 
 /// Writes a snapshot in place, without a sync. Its CRC reveals a torn one.
-pub fn write_unsynced(
+pub(crate) fn write_unsynced(
     disk: &dyn Disk,
     path: &Path,
     producers: &ProducerStates,
@@ -34,7 +34,7 @@ pub fn write_unsynced(
     written.map(drop).map_err(StorageError::at("write", path))
 }
 
-pub fn bytes_of(producers: &ProducerStates) -> Vec<u8> {
+pub(crate) fn bytes_of(producers: &ProducerStates) -> Vec<u8> {
     let mut body = Vec::new();
     let mut count = 0i32;
     for (id, producer) in producers.iter() {

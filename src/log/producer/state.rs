@@ -295,7 +295,7 @@ impl ProducerStates {
 }
 
 /// The base offset in the response to a duplicate batch.
-pub fn first_offset(batch: &BatchMetadata) -> Offset {
+pub(crate) fn first_offset(batch: &BatchMetadata) -> Offset {
     Offset::new(batch.first_offset().max(0))
 }
 

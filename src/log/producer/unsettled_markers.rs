@@ -15,7 +15,7 @@ const ENTRIES_AT_MOST: usize = 4096;
 
 /// The transactions that were ended by recent markers.
 #[derive(Debug, Default)]
-pub struct UnsettledMarkers {
+pub(crate) struct UnsettledMarkers {
     /// The first offset of each transaction, by the offset of its marker.
     by_marker: BTreeMap<i64, i64>,
     /// All markers from this offset on are known.
@@ -24,13 +24,13 @@ pub struct UnsettledMarkers {
 
 impl UnsettledMarkers {
     /// For a log without known markers. Those below `end` are unknown.
-    pub fn none_below(end: Offset) -> UnsettledMarkers {
+    pub(crate) fn none_below(end: Offset) -> UnsettledMarkers {
         UnsettledMarkers { by_marker: BTreeMap::new(), known_from: end.get() }
     }
 
     /// Adds a transaction. If there are too many, two neighbours become one that covers both; never
     /// one below and one above the high watermark, or the last stable offset could go back.
-    pub fn push(&mut self, marker: i64, first_offset: i64, high_watermark: i64) {
+    pub(crate) fn push(&mut self, marker: i64, first_offset: i64, high_watermark: i64) {
         if self.by_marker.len() >= ENTRIES_AT_MOST {
             let oldest: Vec<i64> = self.by_marker.keys().take(3).copied().collect();
             let is_split = oldest[0] < high_watermark && high_watermark <= oldest[1];
@@ -50,7 +50,7 @@ impl UnsettledMarkers {
     }
 
     /// Removes the markers below `bound`: they are on disk and below the high watermark.
-    pub fn settle(&mut self, bound: Offset) {
+    pub(crate) fn settle(&mut self, bound: Offset) {
         self.by_marker = self.by_marker.split_off(&bound.get());
         self.known_from = self.known_from.max(bound.get());
     }

@@ -53,7 +53,7 @@ impl VerificationState {
 
 /// Pending verifications by producer id and epoch. In memory only.
 #[derive(Debug, Default)]
-pub struct VerificationStates {
+pub(crate) struct VerificationStates {
     awaited: BTreeMap<(i64, i16), VerificationState>,
     guards: u64,
 }
@@ -87,14 +87,14 @@ impl VerificationStates {
     }
 
     /// Removes verifications up to the epoch of an appended batch: they are complete or fenced.
-    pub fn appended(&mut self, header: &BatchHeader) {
+    pub(crate) fn appended(&mut self, header: &BatchHeader) {
         self.forget(header.producer_id, header.producer_epoch);
     }
 
     /// Removes verifications of the transaction that a marker has ended. If markers have the epoch
     /// of the next transaction, verifications of that epoch belong to the next one and stay. The
     /// largest epoch has no next one.
-    pub fn ended(&mut self, end: &EndTxn) {
+    pub(crate) fn ended(&mut self, end: &EndTxn) {
         let has_next = end.bumps_epoch() && end.producer_epoch < i16::MAX;
         let up_to = if has_next { end.producer_epoch.saturating_sub(1) } else { i16::MAX };
         self.forget(end.producer_id, up_to);
@@ -109,12 +109,12 @@ impl VerificationStates {
     }
 
     /// Removes all verifications. Guards that were issued before stay void.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.awaited.clear();
     }
 
     /// Removes verifications that began before `limit`.
-    pub fn expire(&mut self, limit: i64) {
+    pub(crate) fn expire(&mut self, limit: i64) {
         self.awaited.retain(|_, awaited| awaited.since >= limit);
     }
 }

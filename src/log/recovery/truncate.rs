@@ -16,7 +16,7 @@ use crate::scan::BatchVerifier;
 
 /// The first invalid position in a log.
 #[derive(Debug)]
-pub struct Corruption {
+pub(crate) struct Corruption {
     /// The segment file.
     pub path: Arc<Path>,
     /// The end of the last valid batch.

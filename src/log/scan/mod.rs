@@ -11,7 +11,7 @@ mod verifier;
 pub use checksums::{ChecksumScan, ScanError};
 pub use headers::HeaderScan;
 pub use marker::TxnMarker;
-pub use verifier::BatchVerifier;
+pub(crate) use verifier::BatchVerifier;
 
 use super::segment::BatchSummary;
 use klog_record::BatchHeader;

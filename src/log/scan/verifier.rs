@@ -13,7 +13,7 @@ const PIECE: usize = 256 << 10;
 
 /// Verifies the checksums of single batches in a segment file.
 #[derive(Debug)]
-pub struct BatchVerifier {
+pub(crate) struct BatchVerifier {
     file: Arc<dyn DiskFile>,
     path: Arc<Path>,
     /// Write valid batches again, because the page cache may hold data that the disk has lost.
@@ -22,7 +22,7 @@ pub struct BatchVerifier {
 }
 
 impl BatchVerifier {
-    pub fn new(file: Arc<dyn DiskFile>, path: Arc<Path>, rewrite: bool) -> BatchVerifier {
+    pub(crate) fn new(file: Arc<dyn DiskFile>, path: Arc<Path>, rewrite: bool) -> BatchVerifier {
         BatchVerifier { file, path, rewrite, buffer: Vec::new() }
     }
 
@@ -30,7 +30,10 @@ impl BatchVerifier {
     ///
     /// # Errors
     /// The outer error is a failed read; the inner one describes the invalid batch.
-    pub fn check(&mut self, found: &FileBatch) -> Result<Result<(), BatchError>, StorageError> {
+    pub(crate) fn check(
+        &mut self,
+        found: &FileBatch,
+    ) -> Result<Result<(), BatchError>, StorageError> {
         let head = found.size.min(HEADER_LEN);
         self.read(found.position, head)?;
         let mut sum = match Checksum::of(&self.buffer) {
@@ -62,7 +65,7 @@ impl BatchVerifier {
 
     /// Counts the valid batches between `from` and `end` whose offsets are at or above `offset`.
     /// Also returns the position of the first one.
-    pub fn whole_batches(
+    pub(crate) fn whole_batches(
         &mut self,
         from: u64,
         end: u64,

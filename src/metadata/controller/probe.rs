@@ -80,7 +80,7 @@ impl Controller {
 }
 
 /// Connects once to each process of a broker. Its sockets are bound before it registers.
-pub async fn reach_all(controller: Arc<Controller>) {
+pub(crate) async fn reach_all(controller: Arc<Controller>) {
     let (mut changes, mut tried) = (controller.store.changes(), BTreeMap::new());
     loop {
         for broker in controller.store.image().brokers().filter(|broker| !broker.fenced) {

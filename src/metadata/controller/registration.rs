@@ -13,7 +13,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Keeps this controller registered. The registration can get lost: another process may have taken the
 /// node's id, or a tool may have removed it.
-pub async fn keep(controller: Arc<Controller>) {
+pub(crate) async fn keep(controller: Arc<Controller>) {
     let registration = registration(&controller);
     let mut changes = controller.store.changes();
     let is_registered = || {

@@ -331,7 +331,7 @@ pub fn topic_defaults(config: &BrokerConfig, image: &Image) -> TopicConfig {
 }
 
 /// A config to set, or to unset if there is no value.
-pub type ConfigChange = (String, Option<String>);
+pub(crate) type ConfigChange = (String, Option<String>);
 
 /// Sets and unsets configs of a resource. Unchanged values need no records.
 pub fn change_configs(

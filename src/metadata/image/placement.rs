@@ -42,7 +42,7 @@ pub(super) struct Placement {
 
 impl Placement {
     /// `start` should differ from topic to topic.
-    pub fn new(image: &Image, start: usize) -> Placement {
+    pub(crate) fn new(image: &Image, start: usize) -> Placement {
         let mut racks: BTreeMap<Option<&str>, Rack> = BTreeMap::new();
         for broker in image.brokers().filter(|broker| takes_replicas(broker)) {
             let rack = racks.entry(broker.rack.as_deref()).or_default();
@@ -58,21 +58,21 @@ impl Placement {
     }
 
     /// The number of brokers that may get replicas.
-    pub fn brokers(&self) -> usize {
+    pub(crate) fn brokers(&self) -> usize {
         self.racks.iter().map(|rack| rack.live.len() + rack.fenced.len()).sum()
     }
 
     /// The number of these brokers that are running.
-    pub fn live_brokers(&self) -> usize {
+    pub(crate) fn live_brokers(&self) -> usize {
         self.racks.iter().map(|rack| rack.live.len()).sum()
     }
 
-    pub fn has_live_brokers(&self) -> bool {
+    pub(crate) fn has_live_brokers(&self) -> bool {
         self.live_brokers() > 0
     }
 
     /// The replicas of a partition, the preferred leader first. There are at least `count` brokers.
-    pub fn replicas(&self, partition: usize, count: usize) -> Vec<i32> {
+    pub(crate) fn replicas(&self, partition: usize, count: usize) -> Vec<i32> {
         let live = self.racks.iter().filter(|rack| !rack.live.is_empty()).count().max(1);
         let at = self.start.wrapping_add(partition);
         let (first, round) = (at % live, at / live);

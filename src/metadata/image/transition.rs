@@ -56,7 +56,7 @@ pub(super) struct Rules<'a> {
 }
 
 impl<'a> Rules<'a> {
-    pub fn of(image: &Image, topic: &Topic, may_lead: &'a dyn Fn(i32) -> bool) -> Rules<'a> {
+    pub(crate) fn of(image: &Image, topic: &Topic, may_lead: &'a dyn Fn(i32) -> bool) -> Rules<'a> {
         Rules {
             may_lead,
             min_isr: config(image, topic, MIN_ISR)
@@ -86,7 +86,7 @@ pub(super) struct Transition<'a> {
 }
 
 impl Transition<'_> {
-    pub fn of(partition: &PartitionRecord) -> Transition<'_> {
+    pub(crate) fn of(partition: &PartitionRecord) -> Transition<'_> {
         let known = partition.replicas.iter().copied().zip(partition.directories.iter().copied());
         Transition {
             partition,
@@ -103,7 +103,7 @@ impl Transition<'_> {
 
     /// The record that brings the partition to its next state; `None` if nothing changes.
     /// `default_dir` is the log directory of a new replica.
-    pub fn record(
+    pub(crate) fn record(
         mut self,
         rules: &Rules<'_>,
         default_dir: impl Fn(i32) -> TopicId,

@@ -11,7 +11,7 @@ use klog_log::{LogDir, StorageError, file_names};
 use klog_raft::{LogSummary, VoterHistory};
 use klog_record::control::{ControlRecord, Voter};
 
-pub struct Loaded {
+pub(crate) struct Loaded {
     pub log: LogSummary,
     pub voters: VoterHistory,
     /// The voters that elected the last leader in the log.
@@ -29,7 +29,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// See [`StartError`].
-    pub fn load(
+    pub(crate) fn load(
         &mut self,
         dir: &LogDir,
         node: i32,
@@ -143,7 +143,7 @@ impl MetadataLog {
 /// What a new leader writes first: it ends the transaction of an earlier leader, and adds what a new
 /// cluster still needs, the records of its formatting or klog's feature levels. `min_isr` is the
 /// `min.insync.replicas` of this node's config file. `fork` may add records after those.
-pub fn first_records(
+pub(crate) fn first_records(
     image: &Image,
     formatted: &[MetadataRecord],
     min_isr: i32,
@@ -168,7 +168,7 @@ const MAX_BATCH_RECORDS: usize = 10_000;
 
 /// Cuts the first records into batches. Several ones are a transaction, so that a crash between them
 /// leaves nothing behind.
-pub fn in_batches(records: Vec<MetadataRecord>) -> Vec<Vec<MetadataRecord>> {
+pub(crate) fn in_batches(records: Vec<MetadataRecord>) -> Vec<Vec<MetadataRecord>> {
     if records.len() <= MAX_BATCH_RECORDS {
         return if records.is_empty() { Vec::new() } else { vec![records] };
     }

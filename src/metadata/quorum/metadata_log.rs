@@ -21,7 +21,7 @@ use klog_record::{Batch, BatchBuilder, BatchOptions, Checked, split_fetched};
 /// The most bytes to read at once.
 const READ_BYTES: usize = 4 << 20;
 
-pub struct MetadataLog {
+pub(crate) struct MetadataLog {
     pub(super) os: Os,
     reserve: SpaceReserve,
     pub(super) log: Log,
@@ -74,7 +74,11 @@ impl MetadataLog {
     ///
     /// # Errors
     /// See [`StartError`].
-    pub fn open(os: &Os, dir: &LogDir, snapshot_bytes: u64) -> Result<MetadataLog, StartError> {
+    pub(crate) fn open(
+        os: &Os,
+        dir: &LogDir,
+        snapshot_bytes: u64,
+    ) -> Result<MetadataLog, StartError> {
         let config = TopicConfig {
             segment_bytes: 64 << 20,
             retention_ms: -1,
@@ -101,12 +105,12 @@ impl MetadataLog {
         })
     }
 
-    pub fn folder(&self) -> &Path {
+    pub(crate) fn folder(&self) -> &Path {
         self.log.folder()
     }
 
     /// Whether the log accepts no more records until a restart.
-    pub fn is_offline(&self) -> bool {
+    pub(crate) fn is_offline(&self) -> bool {
         self.log.is_offline()
     }
 
@@ -122,7 +126,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The file cannot be read or parsed. Ignoring it could repeat a vote.
-    pub fn election(&self) -> Result<Option<ElectionState>, StorageError> {
+    pub(crate) fn election(&self) -> Result<Option<ElectionState>, StorageError> {
         let path = self.folder().join(file_names::QUORUM_STATE);
         let Some(bytes) = self.os.disk.read(&path).map_err(StorageError::at("read", &path))? else {
             return Ok(None);
@@ -132,7 +136,7 @@ impl MetadataLog {
     }
 
     /// The fixed voters in the file `quorum-state`.
-    pub fn voters_of_last_election(&self) -> Option<Vec<i32>> {
+    pub(crate) fn voters_of_last_election(&self) -> Option<Vec<i32>> {
         let bytes = self.os.disk.read(&self.folder().join(file_names::QUORUM_STATE)).ok()??;
         ElectionState::fixed_voters(&bytes)
     }
@@ -141,7 +145,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed or is full.
-    pub fn save_election(
+    pub(crate) fn save_election(
         &self,
         state: &ElectionState,
         kraft_version: i16,
@@ -163,7 +167,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// See [`StartError`]. The log is unchanged, unless it is offline.
-    pub fn append(
+    pub(crate) fn append(
         &mut self,
         image: &Image,
         records: &[MetadataRecord],
@@ -212,7 +216,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// See [`StartError`]. The log is unchanged, unless it is offline.
-    pub fn append_control(
+    pub(crate) fn append_control(
         &mut self,
         records: &[ControlRecord],
         epoch: LeaderEpoch,
@@ -244,7 +248,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// See [`StartError`]. The log is unchanged, unless it is offline.
-    pub fn append_fetched(
+    pub(crate) fn append_fetched(
         &mut self,
         bytes: Bytes,
         epoch: LeaderEpoch,
@@ -281,7 +285,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed.
-    pub fn flush(&mut self) -> Result<(), StartError> {
+    pub(crate) fn flush(&mut self) -> Result<(), StartError> {
         if let Some(plan) = self.log.flush_plan()? {
             plan.run()?;
             self.log.flushed(plan.up_to());
@@ -293,7 +297,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed.
-    pub fn truncate(&mut self, end: Offset) -> Result<(), StorageError> {
+    pub(crate) fn truncate(&mut self, end: Offset) -> Result<(), StorageError> {
         self.log.truncate_to(end)
     }
 
@@ -302,7 +306,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The log cannot be read, or `apply` failed.
-    pub fn for_each_batch(
+    pub(crate) fn for_each_batch(
         &mut self,
         mut from: Offset,
         end: Offset,
@@ -326,7 +330,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The log cannot be read.
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         from: Offset,
         end: Offset,
@@ -346,7 +350,7 @@ impl MetadataLog {
 
     /// Whether enough was appended since the last snapshot for a new one. After a restart, most of it may
     /// not be committed yet: a snapshot that ends at `committed` could be the last one again.
-    pub fn is_snapshot_due(&self, committed: Offset) -> bool {
+    pub(crate) fn is_snapshot_due(&self, committed: Offset) -> bool {
         let last = self.snapshots.last().map_or(0, |id| id.end_offset);
         self.bytes_since_snapshot > self.snapshot_bytes && committed.get() > last
     }
@@ -355,7 +359,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed or is full.
-    pub fn write_snapshot(
+    pub(crate) fn write_snapshot(
         &mut self,
         end: Offset,
         quorum: Vec<ControlRecord>,
@@ -376,7 +380,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed.
-    pub fn delete_before(&mut self, id: SnapshotId) -> Result<(), StartError> {
+    pub(crate) fn delete_before(&mut self, id: SnapshotId) -> Result<(), StartError> {
         let now = self.now();
         self.log.roll()?;
         let start = Offset::from_wire(id.end_offset).unwrap_or_default();
@@ -400,7 +404,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed or is full.
-    pub fn install(&mut self, id: SnapshotId, content: &[u8]) -> Result<(), StorageError> {
+    pub(crate) fn install(&mut self, id: SnapshotId, content: &[u8]) -> Result<(), StorageError> {
         let path = id.path(self.folder());
         self.os.disk.replace(&path, content).map_err(StorageError::at("write", &path))?;
         self.snapshots.push(id);
@@ -419,7 +423,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed.
-    pub fn snapshot_part(
+    pub(crate) fn snapshot_part(
         &self,
         id: SnapshotId,
         position: u64,
@@ -432,7 +436,7 @@ impl MetadataLog {
     ///
     /// # Errors
     /// The disk failed or is full.
-    pub fn close(&mut self) -> Result<(), StorageError> {
+    pub(crate) fn close(&mut self) -> Result<(), StorageError> {
         self.log.close()
     }
 }

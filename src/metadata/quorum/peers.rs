@@ -30,7 +30,7 @@ const PRE_VOTE: i16 = 2;
 type Queue = UnboundedSender<(RequestId, Request)>;
 
 /// News from another node.
-pub enum PeerEvent {
+pub(crate) enum PeerEvent {
     Answered(RequestId, Result<Response, Failure>),
     /// No connection to this address can be opened.
     Unreachable(Address),
@@ -38,7 +38,7 @@ pub enum PeerEvent {
 
 type Inbox = Arc<dyn Fn(PeerEvent) + Send + Sync>;
 
-pub struct Peers {
+pub(crate) struct Peers {
     /// `None` outside of a runtime: a node that is alone sends nothing.
     runtime: Option<Handle>,
     inbox: Inbox,
@@ -50,7 +50,7 @@ pub struct Peers {
 }
 
 impl Peers {
-    pub fn new(
+    pub(crate) fn new(
         inbox: impl Fn(PeerEvent) + Send + Sync + 'static,
         settings: ConnectionSettings,
         identity: QuorumIdentity,
@@ -67,7 +67,7 @@ impl Peers {
     }
 
     /// Sends a request. An unanswered one to the same address is given up.
-    pub fn send(&mut self, id: RequestId, address: Address, request: Request) {
+    pub(crate) fn send(&mut self, id: RequestId, address: Address, request: Request) {
         let Some(runtime) = &self.runtime else { return };
         let queue = self.queues.entry(address).or_insert_with_key(|address| {
             let (queue, requests) = unbounded_channel();

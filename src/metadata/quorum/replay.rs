@@ -27,7 +27,7 @@ pub enum ApplyError {
 
 /// Applies the records of a batch from offset `from` on. Control records are no metadata: they go
 /// to `on_control`. Returns whether the image may have changed.
-pub fn apply_batch(
+pub(crate) fn apply_batch(
     image: &mut Image,
     batch: &Batch,
     from: i64,
@@ -54,7 +54,7 @@ pub fn apply_batch(
 }
 
 /// The summary of a batch for the quorum.
-pub fn summarize(batch: &Batch) -> Result<AppendedBatch, ApplyError> {
+pub(crate) fn summarize(batch: &Batch) -> Result<AppendedBatch, ApplyError> {
     let header = batch.header();
     let epoch = LeaderEpoch::from_wire(header.partition_leader_epoch);
     let end = header.last_offset().checked_add(1).and_then(Offset::from_wire);

@@ -64,7 +64,7 @@ impl SnapshotId {
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<SnapshotId>, StorageError> {
+pub(crate) fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<SnapshotId>, StorageError> {
     let entries = disk.list(folder).map_err(StorageError::at("list", folder))?;
     let mut ids: Vec<SnapshotId> =
         entries.iter().filter_map(|entry| SnapshotId::parse(&entry.name)).collect();
@@ -76,7 +76,7 @@ pub fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<SnapshotId>, StorageEr
 ///
 /// # Errors
 /// The disk failed.
-pub fn read_part(
+pub(crate) fn read_part(
     disk: &dyn Disk,
     path: &Path,
     position: u64,
@@ -100,7 +100,7 @@ pub fn read_part(
 
 /// The content of a snapshot.
 #[derive(Debug, Default)]
-pub struct Content {
+pub(crate) struct Content {
     /// The quorum's protocol version and voters.
     pub quorum: Vec<ControlRecord>,
     /// The image's records.
@@ -111,7 +111,7 @@ pub struct Content {
 ///
 /// # Errors
 /// The disk failed or is full.
-pub fn write(
+pub(crate) fn write(
     disk: &dyn Disk,
     path: &Path,
     epoch: i32,
@@ -168,7 +168,7 @@ fn encode(
 ///
 /// # Errors
 /// `Damaged` if the file is not a complete snapshot.
-pub fn read(disk: &dyn Disk, path: &Path) -> Result<Content, StartError> {
+pub(crate) fn read(disk: &dyn Disk, path: &Path) -> Result<Content, StartError> {
     let bytes = disk.read(path).map_err(StorageError::at("read", path))?.unwrap_or_default();
     decode(Bytes::from(bytes))
         .map_err(|error| StartError::Damaged { path: path.into(), detail: error.to_string() })
@@ -193,7 +193,7 @@ pub enum SnapshotError {
 ///
 /// # Errors
 /// See [`SnapshotError`].
-pub fn decode(bytes: Bytes) -> Result<Content, SnapshotError> {
+pub(crate) fn decode(bytes: Bytes) -> Result<Content, SnapshotError> {
     let mut out = Content::default();
     let mut ended = false;
     for batch in split_batches(bytes) {

@@ -17,7 +17,7 @@ struct Connection {
 }
 
 #[derive(Clone, Debug)]
-pub struct Connections {
+pub(crate) struct Connections {
     connections: Vec<Connection>,
     last_id: u64,
     request_timeout_ms: i64,
@@ -25,7 +25,7 @@ pub struct Connections {
 }
 
 impl Connections {
-    pub fn new(request_timeout_ms: i64, backoff_ms: i64) -> Connections {
+    pub(crate) fn new(request_timeout_ms: i64, backoff_ms: i64) -> Connections {
         Connections { connections: Vec::new(), last_id: 0, request_timeout_ms, backoff_ms }
     }
 
@@ -34,16 +34,16 @@ impl Connections {
     }
 
     /// When the server may get the next request.
-    pub fn ready_at(&self, address: &Address) -> i64 {
+    pub(crate) fn ready_at(&self, address: &Address) -> i64 {
         self.find(address).map_or(i64::MIN, |connection| connection.ready_at)
     }
 
-    pub fn is_backing_off(&self, address: &Address, now: i64) -> bool {
+    pub(crate) fn is_backing_off(&self, address: &Address, now: i64) -> bool {
         self.find(address).is_some_and(|it| it.waits_for.is_none() && it.ready_at > now)
     }
 
     /// Gives up the requests that have no response for too long.
-    pub fn expire(&mut self, now: i64) {
+    pub(crate) fn expire(&mut self, now: i64) {
         for connection in self.connections.iter_mut().filter(|it| it.ready_at <= now) {
             if connection.waits_for.take().is_some() {
                 connection.ready_at = now + self.backoff_ms;
@@ -52,13 +52,18 @@ impl Connections {
     }
 
     /// When no request is under way any more.
-    pub fn idle_at(&self) -> i64 {
+    pub(crate) fn idle_at(&self) -> i64 {
         let waiting = self.connections.iter().filter(|it| it.waits_for.is_some());
         waiting.map(|it| it.ready_at).max().unwrap_or(i64::MIN)
     }
 
     /// Notes a request. `receiver` is the node that has to answer, if it is known.
-    pub fn sent(&mut self, address: &Address, receiver: Option<NodeId>, now: i64) -> RequestId {
+    pub(crate) fn sent(
+        &mut self,
+        address: &Address,
+        receiver: Option<NodeId>,
+        now: i64,
+    ) -> RequestId {
         self.last_id += 1;
         let id = RequestId(self.last_id);
         self.connections.retain(|connection| connection.address != *address);
@@ -71,7 +76,7 @@ impl Connections {
     }
 
     /// Returns the receiver of a request whose response is still expected, and its address.
-    pub fn answered(&mut self, id: RequestId) -> Option<(Option<NodeId>, Address)> {
+    pub(crate) fn answered(&mut self, id: RequestId) -> Option<(Option<NodeId>, Address)> {
         let is_meant = |it: &Connection| it.waits_for.is_some_and(|(waiting, _)| waiting == id);
         let at = self.connections.iter().position(is_meant)?;
         let connection = self.connections.swap_remove(at);
@@ -79,13 +84,13 @@ impl Connections {
     }
 
     /// Sends the server nothing before `ready_at`, because its last response was no help.
-    pub fn back_off(&mut self, address: Address, ready_at: i64) {
+    pub(crate) fn back_off(&mut self, address: Address, ready_at: i64) {
         self.connections.retain(|connection| connection.address != address);
         self.connections.push(Connection { address, waits_for: None, ready_at });
     }
 
     /// Forgets all requests: their responses belong to an earlier role.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.connections.clear();
     }
 }

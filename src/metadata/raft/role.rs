@@ -73,7 +73,7 @@ pub struct Follower {
 
 /// The votes in one election.
 #[derive(Clone, Debug)]
-pub struct Tally(Vec<(ReplicaKey, Option<bool>)>);
+pub(crate) struct Tally(Vec<(ReplicaKey, Option<bool>)>);
 
 impl Tally {
     /// The node votes for itself.

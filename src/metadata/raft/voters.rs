@@ -24,7 +24,7 @@ impl ReplicaKey {
 }
 
 /// The address of one listener.
-pub fn address(endpoints: &Endpoints, listener: &str) -> Option<Address> {
+pub(crate) fn address(endpoints: &Endpoints, listener: &str) -> Option<Address> {
     let (_, host, port) = endpoints.iter().find(|(name, ..)| name == listener)?;
     Some(Address { host: host.as_str().into(), port: *port })
 }
@@ -70,7 +70,7 @@ impl VoterSet {
     }
 }
 
-pub fn key(voter: &Voter) -> ReplicaKey {
+pub(crate) fn key(voter: &Voter) -> ReplicaKey {
     ReplicaKey { id: voter.id, directory: voter.directory_id }
 }
 

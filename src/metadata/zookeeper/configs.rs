@@ -20,11 +20,14 @@ struct Configs {
 }
 
 /// The configs in a znode.
-pub fn configs_in(znodes: &Znodes, path: &str) -> Result<BTreeMap<String, String>, InvalidZnode> {
+pub(crate) fn configs_in(
+    znodes: &Znodes,
+    path: &str,
+) -> Result<BTreeMap<String, String>, InvalidZnode> {
     Ok(znodes.json::<Configs>(path)?.map(|(found, _)| found.config).unwrap_or_default())
 }
 
-pub fn read(znodes: &Znodes, cluster: &mut OldCluster) -> Result<(), InvalidZnode> {
+pub(crate) fn read(znodes: &Znodes, cluster: &mut OldCluster) -> Result<(), InvalidZnode> {
     for name in znodes.children("/config/topics") {
         // Configs of deleted topics may remain.
         let exists = znodes.contains(&format!("/brokers/topics/{name}"));
@@ -73,7 +76,7 @@ fn is_encrypted(key: &str) -> bool {
 }
 
 /// Adds the quotas among the configs of an entity. Its names are those of the znodes.
-pub fn add_quotas(
+pub(crate) fn add_quotas(
     cluster: &mut OldCluster,
     entity: &[(EntityType, &str)],
     configs: &BTreeMap<String, String>,
@@ -98,6 +101,6 @@ pub fn add_quotas(
 }
 
 /// The name of a user, client or address. In paths, Kafka writes some letters as in URLs.
-pub fn decoded(name: &str) -> String {
+pub(crate) fn decoded(name: &str) -> String {
     percent_encoding::percent_decode_str(name).decode_utf8_lossy().into_owned()
 }

@@ -33,7 +33,7 @@ struct State {
     leader_recovery_state: i8,
 }
 
-pub fn read(
+pub(crate) fn read(
     znodes: &Znodes,
     cluster: &mut OldCluster,
     new_id: &mut impl FnMut() -> TopicId,

@@ -16,7 +16,7 @@ use klog_quota::EntityType;
 const USERS: &str = "/config/users";
 const TOKENS: &str = "/delegation_token/tokens";
 
-pub fn read(
+pub(crate) fn read(
     znodes: &Znodes,
     cluster: &mut OldCluster,
     new_id: &mut impl FnMut() -> TopicId,

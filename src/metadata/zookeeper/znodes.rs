@@ -12,7 +12,7 @@ use klog_image::{ConfigResource, Image, Topic};
 /// The names of the security protocols, by their numbers in the metadata.
 const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-pub fn broker(broker: &RegisterBrokerRecord, now_ms: i64) -> String {
+pub(crate) fn broker(broker: &RegisterBrokerRecord, now_ms: i64) -> String {
     let protocol = |at: &BrokerEndpoint| {
         let known = usize::try_from(at.security_protocol).ok().and_then(|code| PROTOCOLS.get(code));
         *known.unwrap_or(&PROTOCOLS[0])
@@ -42,7 +42,7 @@ pub fn broker(broker: &RegisterBrokerRecord, now_ms: i64) -> String {
     text.to_string()
 }
 
-pub fn controller(id: i32, now_ms: i64) -> String {
+pub(crate) fn controller(id: i32, now_ms: i64) -> String {
     json!({
         "version": 2,
         "brokerid": id,
@@ -52,7 +52,7 @@ pub fn controller(id: i32, now_ms: i64) -> String {
     .to_string()
 }
 
-pub fn topic(topic: &Topic) -> String {
+pub(crate) fn topic(topic: &Topic) -> String {
     type Replicas<'a> = BTreeMap<String, &'a Vec<i32>>;
     let replicas = |of: for<'a> fn(&'a PartitionRecord) -> &'a Vec<i32>| -> Replicas<'_> {
         let partitions = topic.partitions.iter();
@@ -71,7 +71,7 @@ pub fn topic(topic: &Topic) -> String {
     .to_string()
 }
 
-pub fn state(partition: &PartitionRecord, controller_epoch: i32) -> String {
+pub(crate) fn state(partition: &PartitionRecord, controller_epoch: i32) -> String {
     json!({
         "version": 1,
         "controller_epoch": controller_epoch,
@@ -82,11 +82,11 @@ pub fn state(partition: &PartitionRecord, controller_epoch: i32) -> String {
     .to_string()
 }
 
-pub fn topic_configs(image: &Image, topic: &TopicName) -> String {
+pub(crate) fn topic_configs(image: &Image, topic: &TopicName) -> String {
     let configs = image.configs(&ConfigResource::topic(topic.as_str()));
     json!({ "version": 1, "config": configs.cloned().unwrap_or_default() }).to_string()
 }
 
-pub fn cluster_id(id: &str) -> String {
+pub(crate) fn cluster_id(id: &str) -> String {
     json!({"version": "1", "id": id}).to_string()
 }

@@ -12,7 +12,7 @@ use klog_wire::Records;
 use klog_wire::fetch::{EpochEndOffset, PartitionData};
 
 /// The leader's answer for one partition.
-pub struct Fetched {
+pub(crate) struct Fetched {
     pub key: TopicIdPartition,
     pub partition: Arc<Partition>,
     /// The position that was asked for.
@@ -22,7 +22,7 @@ pub struct Fetched {
 
 /// The fetcher's next step for a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Outcome {
+pub(crate) enum Outcome {
     Done,
     /// Flush up to this offset before the next fetch.
     Flush(Offset),
@@ -35,18 +35,18 @@ pub enum Outcome {
 }
 
 impl Fetched {
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.data.records.as_ref().map_or(0, Records::len)
     }
 
     /// Whether the logs have parted.
-    pub fn truncates(&self) -> bool {
+    pub(crate) fn truncates(&self) -> bool {
         self.data.diverging_epoch.end_offset >= 0
     }
 }
 
 /// Applies all answers. May wait for the disk.
-pub fn apply_all(
+pub(crate) fn apply_all(
     context: &ClusterContext,
     fetched: Vec<Fetched>,
 ) -> Vec<(TopicIdPartition, Outcome)> {
@@ -54,7 +54,7 @@ pub fn apply_all(
 }
 
 /// The part of a successful response that a replica needs.
-pub fn leader_data(data: PartitionData) -> LeaderData {
+pub(crate) fn leader_data(data: PartitionData) -> LeaderData {
     let EpochEndOffset { epoch, end_offset, .. } = data.diverging_epoch;
     LeaderData {
         high_watermark: data.high_watermark,

@@ -56,7 +56,7 @@ struct Peer {
 }
 
 /// Compares the logs of these partitions, and calls `changed` whenever some of them lead.
-pub async fn run<Changed: Future<Output = ()>>(
+pub(crate) async fn run<Changed: Future<Output = ()>>(
     context: Arc<ClusterContext>,
     partitions: Vec<Arc<Partition>>,
     changed: impl Fn() -> Changed,

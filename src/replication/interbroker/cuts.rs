@@ -21,7 +21,7 @@ const READ_BYTES: usize = 4 << 20;
 
 /// Whether the follower may remove its records from `cut` on. `theirs` is the leader's high watermark
 /// or end. Blocking.
-pub fn may_cut(
+pub(crate) fn may_cut(
     context: &ClusterContext,
     partition: &Arc<Partition>,
     position: &FetchPosition,

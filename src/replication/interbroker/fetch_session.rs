@@ -10,7 +10,7 @@ use klog_wire::fetch::{FetchPartition, FetchTopic, ForgottenTopic};
 
 /// A session with one leader.
 #[derive(Debug, Default)]
-pub struct FetchSession {
+pub(crate) struct FetchSession {
     id: i32,
     /// 0 asks for a new session.
     epoch: i32,
@@ -18,27 +18,27 @@ pub struct FetchSession {
 
 /// The partitions of one request.
 #[derive(Debug, Default)]
-pub struct SessionChanges {
+pub(crate) struct SessionChanges {
     topics: BTreeMap<TopicId, Vec<FetchPartition>>,
     forgotten: BTreeMap<TopicId, Vec<i32>>,
 }
 
 impl FetchSession {
-    pub fn id(&self) -> i32 {
+    pub(crate) fn id(&self) -> i32 {
         self.id
     }
 
-    pub fn epoch(&self) -> i32 {
+    pub(crate) fn epoch(&self) -> i32 {
         self.epoch
     }
 
     /// Whether the next request has to name all partitions.
-    pub fn is_new(&self) -> bool {
+    pub(crate) fn is_new(&self) -> bool {
         self.epoch == 0
     }
 
     /// Takes the session id of a successful response; 0 if the leader keeps no session.
-    pub fn answered(&mut self, id: i32) {
+    pub(crate) fn answered(&mut self, id: i32) {
         self.epoch = match id {
             0 => 0,
             _ if self.epoch == i32::MAX => 1,
@@ -48,13 +48,18 @@ impl FetchSession {
     }
 
     /// Begins a new session with the next request.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         *self = FetchSession::default();
     }
 }
 
 impl SessionChanges {
-    pub fn fetch(&mut self, key: TopicIdPartition, position: &FetchPosition, max_bytes: i32) {
+    pub(crate) fn fetch(
+        &mut self,
+        key: TopicIdPartition,
+        position: &FetchPosition,
+        max_bytes: i32,
+    ) {
         self.topics.entry(key.topic).or_default().push(FetchPartition {
             partition: key.partition,
             current_leader_epoch: position.leader_epoch.get(),
@@ -66,11 +71,11 @@ impl SessionChanges {
         });
     }
 
-    pub fn forget(&mut self, key: TopicIdPartition) {
+    pub(crate) fn forget(&mut self, key: TopicIdPartition) {
         self.forgotten.entry(key.topic).or_default().push(key.partition);
     }
 
-    pub fn into_topics(self) -> (Vec<FetchTopic>, Vec<ForgottenTopic>) {
+    pub(crate) fn into_topics(self) -> (Vec<FetchTopic>, Vec<ForgottenTopic>) {
         let topics = self.topics.into_iter().map(|(topic_id, partitions)| FetchTopic {
             topic_id,
             partitions,

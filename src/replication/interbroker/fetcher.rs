@@ -34,7 +34,7 @@ const APPENDED_AT_ONCE: usize = 64 << 10;
 
 /// A partition, by the id of its topic.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct TopicIdPartition {
+pub(crate) struct TopicIdPartition {
     pub topic: TopicId,
     pub partition: i32,
 }
@@ -69,7 +69,7 @@ struct Route {
 }
 
 /// A task that fetches from one leader.
-pub struct Fetcher {
+pub(crate) struct Fetcher {
     context: Arc<ClusterContext>,
     leader: i32,
     link: Link,
@@ -92,7 +92,7 @@ enum Touched {
 
 impl Fetcher {
     /// `number` tells the fetchers of one leader apart.
-    pub fn new(
+    pub(crate) fn new(
         context: Arc<ClusterContext>,
         leader: i32,
         number: usize,
@@ -114,7 +114,7 @@ impl Fetcher {
     }
 
     /// Runs until the broker stops.
-    pub async fn run(mut self, mut seat: Seat) {
+    pub(crate) async fn run(mut self, mut seat: Seat) {
         let mut stays_until = Instant::now();
         loop {
             let now = Instant::now();
@@ -446,7 +446,7 @@ fn position(partition: &Partition, leader: i32) -> Option<(FetchPosition, bool)>
 }
 
 /// Followers and leaders agree on the version through `metadata.version`, without negotiation.
-pub fn fetch_version(image: &Image) -> i16 {
+pub(crate) fn fetch_version(image: &Image) -> i16 {
     match image.metadata_version() {
         27.. => 18,
         21.. => 17,

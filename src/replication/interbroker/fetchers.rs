@@ -16,20 +16,20 @@ use klog_replica::Role;
 type NewPartitions = mpsc::UnboundedSender<Arc<Partition>>;
 
 #[derive(Debug)]
-pub struct Fetchers {
+pub(crate) struct Fetchers {
     context: Arc<ClusterContext>,
     /// By leader and number.
     running: Mutex<HashMap<(i32, usize), NewPartitions>>,
 }
 
 impl Fetchers {
-    pub fn new(context: Arc<ClusterContext>) -> Fetchers {
+    pub(crate) fn new(context: Arc<ClusterContext>) -> Fetchers {
         Fetchers { context, running: Mutex::default() }
     }
 
     /// Replicates a partition from its leader, with one of `count` fetchers. The fetcher of an
     /// earlier leader notices the change.
-    pub fn follow(&self, partition: &Arc<Partition>, count: usize) {
+    pub(crate) fn follow(&self, partition: &Arc<Partition>, count: usize) {
         let own = self.context.config.node_id;
         let leader = match partition.replica().role() {
             Role::Follower { leader: leader @ 0.., .. } if *leader != own => *leader,

@@ -19,10 +19,10 @@ use klog_wire::envelope::EnvelopeRequest;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The versions in which the active controller serves its APIs, by key.
-pub type ControllerVersions = ArcSwap<Vec<(i16, (i16, i16))>>;
+pub(crate) type ControllerVersions = ArcSwap<Vec<(i16, (i16, i16))>>;
 
 /// Asks the active controller for its versions.
-pub async fn refresh_versions(controller: &ControllerLink, versions: &ControllerVersions) {
+pub(crate) async fn refresh_versions(controller: &ControllerLink, versions: &ControllerVersions) {
     match controller.api_versions(TIMEOUT).await {
         Ok(known) => versions.store(Arc::new(known.into_iter().collect())),
         Err(error) => {

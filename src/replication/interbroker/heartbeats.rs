@@ -37,7 +37,7 @@ pub fn new_incarnation(config: &BrokerConfig, os: &Os) -> TopicId {
 
 /// A broker's request to the controller, sent with each heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TargetState {
+pub(crate) enum TargetState {
     /// To stay fenced while it opens its logs.
     Fence,
     /// To lead partitions.
@@ -48,21 +48,21 @@ pub enum TargetState {
 
 /// The controller's last answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct BrokerState {
+pub(crate) struct BrokerState {
     pub is_fenced: bool,
     pub should_shut_down: bool,
     pub answered_at: Instant,
 }
 
 #[derive(Debug)]
-pub struct Heartbeats {
+pub(crate) struct Heartbeats {
     targets: watch::Sender<TargetState>,
     states: watch::Receiver<BrokerState>,
 }
 
 impl Heartbeats {
     /// Sends heartbeats until the broker stops.
-    pub fn start(context: Arc<ClusterContext>, controller: ControllerLink) -> Heartbeats {
+    pub(crate) fn start(context: Arc<ClusterContext>, controller: ControllerLink) -> Heartbeats {
         let (targets, targets_now) = watch::channel(TargetState::Fence);
         let fenced =
             BrokerState { is_fenced: true, should_shut_down: false, answered_at: Instant::now() };
@@ -72,17 +72,17 @@ impl Heartbeats {
     }
 
     /// Sends a target state with the next heartbeat, at once.
-    pub fn aim_at(&self, target: TargetState) {
+    pub(crate) fn aim_at(&self, target: TargetState) {
         self.targets.send_replace(target);
     }
 
     /// Waits for a state, or the end of the heartbeats.
-    pub async fn until(&self, is_reached: impl FnMut(&BrokerState) -> bool) {
+    pub(crate) async fn until(&self, is_reached: impl FnMut(&BrokerState) -> bool) {
         let _ = self.states.clone().wait_for(is_reached).await;
     }
 
     /// How long the controller has not answered.
-    pub fn unanswered_for(&self) -> Duration {
+    pub(crate) fn unanswered_for(&self) -> Duration {
         self.states.borrow().answered_at.elapsed()
     }
 }

@@ -23,7 +23,7 @@ const AT_MOST: usize = 10_000;
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Sends the changes until the broker stops. Those that arrive meanwhile share the next request.
-pub async fn run(
+pub(crate) async fn run(
     context: Arc<ClusterContext>,
     controller: ControllerLink,
     mut wanted: mpsc::UnboundedReceiver<WantedIsr>,

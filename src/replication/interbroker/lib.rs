@@ -84,7 +84,7 @@ impl ClusterContext {
     }
 
     /// Waits until this broker is registered.
-    pub async fn until_registered(&self) {
+    pub(crate) async fn until_registered(&self) {
         let _ = self.broker_epoch.subscribe().wait_for(|epoch| *epoch >= 0).await; // it lives as long as self
     }
 }

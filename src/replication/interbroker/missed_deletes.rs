@@ -15,7 +15,12 @@ use klog_record::split_fetched;
 const COPYING: i64 = i64::MAX;
 
 /// Whether the follower has to begin anew instead of appending these records.
-pub fn may_have_missed(partition: &Partition, log: &Log, records: &Bytes, now: Millis) -> bool {
+pub(crate) fn may_have_missed(
+    partition: &Partition,
+    log: &Log,
+    records: &Bytes,
+    now: Millis,
+) -> bool {
     if !log.config().compact || records.is_empty() {
         return false;
     }
@@ -30,7 +35,7 @@ pub fn may_have_missed(partition: &Partition, log: &Log, records: &Bytes, now: M
 }
 
 /// Notes how far the follower is after an append.
-pub fn note_progress(partition: &Partition, log: &Log, leader_committed: i64, now: Millis) {
+pub(crate) fn note_progress(partition: &Partition, log: &Log, leader_committed: i64, now: Millis) {
     if log.config().compact && log.end().get() >= leader_committed {
         partition.complete_at.store(now.0, Ordering::Relaxed);
     }

@@ -19,13 +19,13 @@ const DEBUGGING: i32 = -2;
 
 /// The leader has not told the bounds of its log, or the disk failed.
 #[derive(Debug)]
-pub struct NotReset;
+pub(crate) struct NotReset;
 
 /// Truncates the replica to its leader's log, or begins it anew where that log starts.
 ///
 /// # Errors
 /// See [`NotReset`]. The fetcher tries again.
-pub async fn reset(
+pub(crate) async fn reset(
     context: &Arc<ClusterContext>,
     connection: &Arc<RequestConnection>,
     partition: &Arc<Partition>,
@@ -69,7 +69,7 @@ pub async fn reset(
 }
 
 /// Lets the replica begin where the leader's local log starts, unless a request fails.
-pub async fn begin_behind_bucket(
+pub(crate) async fn begin_behind_bucket(
     context: &ClusterContext,
     connection: &Arc<RequestConnection>,
     partition: &Arc<Partition>,
@@ -91,7 +91,7 @@ fn earliest(partition: &Partition) -> i64 {
 ///
 /// # Errors
 /// The broker does not answer.
-pub async fn start_of_replica(
+pub(crate) async fn start_of_replica(
     connection: &Arc<RequestConnection>,
     partition: &Partition,
     position: &FetchPosition,

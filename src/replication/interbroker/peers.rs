@@ -72,7 +72,7 @@ impl Peers {
     }
 
     /// The same for a broker that may be fenced.
-    pub fn registered_address(&self, broker: i32) -> Option<String> {
+    pub(crate) fn registered_address(&self, broker: i32) -> Option<String> {
         let image = self.store.image();
         let at = image.broker(broker)?.end_points.iter().find(|at| self.listener.is(&at.name))?;
         Some(host_port(&at.host, at.port))

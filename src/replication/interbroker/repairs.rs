@@ -51,7 +51,7 @@ enum RepairError {
 }
 
 /// Repairs segments until the broker stops. Tries again as long as no other replica answers.
-pub async fn run(
+pub(crate) async fn run(
     context: Arc<ClusterContext>,
     fetchers: Arc<Fetchers>,
     mut damaged: mpsc::UnboundedReceiver<DamagedSegment>,

@@ -33,7 +33,7 @@ struct CleanerState {
 }
 
 /// Starts the cleaners. They end when the broker stops.
-pub fn start(storage: &Arc<Storage>) {
+pub(crate) fn start(storage: &Arc<Storage>) {
     if !storage.config.cleaner_enable {
         return;
     }

@@ -13,7 +13,7 @@ type Outcome = Result<(), AppendError>;
 
 /// The waiting requests of one partition, lowest offset first.
 #[derive(Debug, Default)]
-pub struct CommitWaits {
+pub(crate) struct CommitWaits {
     waiting: Mutex<BinaryHeap<Waiting>>,
 }
 
@@ -25,14 +25,14 @@ struct Waiting {
 
 impl CommitWaits {
     /// Adds a request that waits until all records below `up_to` are committed.
-    pub fn add(&self, up_to: Offset) -> oneshot::Receiver<Outcome> {
+    pub(crate) fn add(&self, up_to: Offset) -> oneshot::Receiver<Outcome> {
         let (done, outcome) = oneshot::channel();
         self.waiting.lock().push(Waiting { up_to: Reverse(up_to), done });
         outcome
     }
 
     /// Answers the requests whose records are below the high watermark.
-    pub fn committed(&self, high_watermark: Offset, outcome: impl Fn() -> Outcome) {
+    pub(crate) fn committed(&self, high_watermark: Offset, outcome: impl Fn() -> Outcome) {
         let mut waiting = self.waiting.lock();
         while waiting.peek().is_some_and(|next| next.up_to.0 <= high_watermark) {
             let done = waiting.pop().map(|next| next.done.send(outcome()));
@@ -41,12 +41,12 @@ impl CommitWaits {
     }
 
     /// Answers all requests: this broker no longer leads the partition.
-    pub fn cancel(&self) {
+    pub(crate) fn cancel(&self) {
         self.fail(|| AppendError::NotLeader);
     }
 
     /// Answers all requests with an error.
-    pub fn fail(&self, error: impl Fn() -> AppendError) {
+    pub(crate) fn fail(&self, error: impl Fn() -> AppendError) {
         for waiting in std::mem::take(&mut *self.waiting.lock()) {
             drop(waiting.done.send(Err(error())));
         }

@@ -25,7 +25,7 @@ pub struct DamagedSegment {
     pub repaired: SyncSender<()>,
 }
 
-pub type DamagedSegments = mpsc::UnboundedSender<DamagedSegment>;
+pub(crate) type DamagedSegments = mpsc::UnboundedSender<DamagedSegment>;
 
 impl Partition {
     /// Waits until the segment, which failed a check with `error`, is replaced by the copy of another

@@ -10,7 +10,7 @@ use klog_base::Offset;
 
 /// The durable end of a log, and the requests that wait for more.
 #[derive(Debug)]
-pub struct FlushBatcher {
+pub(crate) struct FlushBatcher {
     durable: AtomicI64,
     /// The highest offset that a request waits for.
     wanted: AtomicI64,
@@ -25,7 +25,7 @@ pub struct FlushBatcher {
 
 impl FlushBatcher {
     /// Starts with a log that is on disk up to `durable`.
-    pub fn new(durable: Offset) -> FlushBatcher {
+    pub(crate) fn new(durable: Offset) -> FlushBatcher {
         FlushBatcher {
             durable: AtomicI64::new(durable.get()),
             wanted: AtomicI64::new(durable.get()),
@@ -37,19 +37,19 @@ impl FlushBatcher {
     }
 
     /// Notes that the log is on disk up to `up_to`.
-    pub fn note(&self, up_to: Offset) {
+    pub(crate) fn note(&self, up_to: Offset) {
         self.durable.fetch_max(up_to.get(), Ordering::SeqCst);
     }
 
     /// Notes that a truncation has left the log on disk up to `up_to` only.
-    pub fn truncated(&self, up_to: Offset) {
+    pub(crate) fn truncated(&self, up_to: Offset) {
         self.durable.fetch_min(up_to.get(), Ordering::SeqCst);
     }
 
     /// Waits until the log is on disk up to `up_to`. The records must be in the log already.
     /// Returns false if a flush did not get that far. `start_flush` has to make another thread call
     /// [`FlushBatcher::run`].
-    pub async fn wait(&self, up_to: Offset, start_flush: impl Fn()) -> bool {
+    pub(crate) async fn wait(&self, up_to: Offset, start_flush: impl Fn()) -> bool {
         self.wanted.fetch_max(up_to.get(), Ordering::SeqCst);
         // These flushes may have started before the append.
         let earlier = self.started.load(Ordering::SeqCst);
@@ -73,7 +73,7 @@ impl FlushBatcher {
 
     /// Flushes as long as requests wait. Blocking. `flush` flushes the log and calls
     /// [`FlushBatcher::note`].
-    pub fn run(&self, flush: impl Fn()) {
+    pub(crate) fn run(&self, flush: impl Fn()) {
         loop {
             let before = self.durable.load(Ordering::SeqCst);
             let running =

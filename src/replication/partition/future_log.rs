@@ -49,12 +49,12 @@ impl FutureLog {
     }
 
     /// Notes that the directory's checkpoint has this log start offset.
-    pub fn start_stored(&self, start: Offset) {
+    pub(crate) fn start_stored(&self, start: Offset) {
         self.stored_start.store(start.get(), Ordering::Release);
     }
 
     /// Whether the directory's checkpoint has this log start offset.
-    pub fn has_stored(&self, start: Offset) -> bool {
+    pub(crate) fn has_stored(&self, start: Offset) -> bool {
         self.stored_start.load(Ordering::Acquire) == start.get()
     }
 }

@@ -197,7 +197,7 @@ impl Partition {
 
     /// Answers the requests that wait for a commit, if too few replicas are in sync for one. Call this
     /// with the replica's lock.
-    pub fn isr_changed(&self, replica: &Replica) {
+    pub(crate) fn isr_changed(&self, replica: &Replica) {
         if let Err(AppendError::NotEnoughReplicas { .. }) = replica.require_min_isr() {
             self.commit_waits.fail(|| AppendError::NotEnoughReplicasAfterAppend);
         }
@@ -244,12 +244,12 @@ impl Partition {
 
     /// Marks the partition as not listed. Call this before looking at the partition: an append
     /// after the look lists it again.
-    pub fn unlist(&self) {
+    pub(crate) fn unlist(&self) {
         self.listed.store(false, Ordering::Release);
     }
 
     /// The age in ms of the oldest append that is not flushed; `None` if all are.
-    pub fn dirty_ms(&self) -> Option<i64> {
+    pub(crate) fn dirty_ms(&self) -> Option<i64> {
         let since = *self.dirty_since.lock();
         since.map(|since| i64::try_from(since.elapsed().as_millis()).unwrap_or(i64::MAX))
     }
@@ -257,7 +257,7 @@ impl Partition {
     /// Marks the replica as deleted, with its topic or because the partition was moved to other
     /// brokers. Producers that wait for followers look for the new leader. Call this under the log's
     /// lock, before the folder is renamed.
-    pub fn mark_deleted(&self) {
+    pub(crate) fn mark_deleted(&self) {
         self.deleted.store(true, Ordering::Release);
         self.commit_waits.cancel();
     }

@@ -9,7 +9,7 @@ use klog_log::FileCache;
 use klog_os::Os;
 use klog_record::{Batch, BatchBuilder, BatchOptions, Checked};
 
-pub fn append_one(log: &mut Log) {
+pub(crate) fn append_one(log: &mut Log) {
     let mut batch = BatchBuilder::new(BatchOptions::default());
     batch.append(1, None, Some(b"v"), []).unwrap();
     let batch = Batch::new(batch.build().unwrap()).unwrap();
@@ -17,7 +17,7 @@ pub fn append_one(log: &mut Log) {
     log.append(&batch, &checked, LeaderEpoch::ZERO, Millis(1)).unwrap();
 }
 
-pub fn open(folder: &Path) -> Arc<Partition> {
+pub(crate) fn open(folder: &Path) -> Arc<Partition> {
     let os = Os::real();
     let files = Arc::new(FileCache::new(os.disk.clone(), 16));
     let dir = Arc::new(LogDir::open(&os, folder, files).unwrap());

@@ -13,7 +13,7 @@ use klog_log::{Deletion, StorageError};
 const LINES: usize = 50;
 
 /// Enforces retention on every partition whose config `applies` accepts.
-pub fn enforce(storage: &Storage, applies: impl Fn(&TopicConfig) -> bool) {
+pub(crate) fn enforce(storage: &Storage, applies: impl Fn(&TopicConfig) -> bool) {
     let now = storage.now();
     let mut report = DeletionReport::new("retention deleted records");
     for partition in storage.partitions.online() {
@@ -66,7 +66,7 @@ fn has_made_room(partition: &Partition, error: &StorageError) -> bool {
 
 /// Deletes the active segments of full directories that have only trimmed records. Otherwise such a
 /// segment stays until the next one begins, which takes a producer and room.
-pub fn drop_trimmed_segments(storage: &Storage) {
+pub(crate) fn drop_trimmed_segments(storage: &Storage) {
     if !storage.partitions.dirs().iter().any(|dir| dir.is_full()) {
         return;
     }

@@ -9,7 +9,7 @@ use super::local::Partition;
 use super::storage::Storage;
 
 /// Starts the check, unless its rate is 0. It ends when the broker stops.
-pub fn start(storage: &Arc<Storage>) {
+pub(crate) fn start(storage: &Arc<Storage>) {
     let rate = storage.config.scrub_bytes_per_second;
     if rate > 0 {
         storage.tasks.spawn(run(storage.clone(), rate));

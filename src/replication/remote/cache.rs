@@ -35,7 +35,7 @@ struct Slot<V> {
 
 /// How far readers have come with an object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Progress {
+pub(crate) enum Progress {
     /// The object was loaded ahead, and no reader has reached it.
     Prefetched,
     Reached,
@@ -93,7 +93,7 @@ impl<V> Slots<V> {
 }
 
 #[derive(Debug)]
-pub struct Cache<V> {
+pub(crate) struct Cache<V> {
     slots: Arc<Mutex<Slots<V>>>,
     limit: u64,
     runtime: Handle,
@@ -101,17 +101,17 @@ pub struct Cache<V> {
 
 impl<V: Send + Sync + 'static> Cache<V> {
     /// Loads run on `runtime`.
-    pub fn new(limit: u64, runtime: Handle) -> Cache<V> {
+    pub(crate) fn new(limit: u64, runtime: Handle) -> Cache<V> {
         let slots = Arc::new(Mutex::new(Slots { by_key: HashMap::new(), bytes: 0 }));
         Cache { slots, limit, runtime }
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.slots.lock().bytes
     }
 
     /// The object with this key and size. A cached one is ready at the first poll, on any thread.
-    pub async fn get(
+    pub(crate) async fn get(
         &self,
         key: &str,
         bytes: u64,
@@ -130,12 +130,17 @@ impl<V: Send + Sync + 'static> Cache<V> {
 
     /// Begins to load an object that a reader will probably want, if half of the cache is spare. This
     /// never waits for room, and keeps no object in the cache that a reader has left behind.
-    pub fn prefetch(&self, key: &str, bytes: u64, load: impl Fn() -> Pending<V>) -> Prefetch<V> {
+    pub(crate) fn prefetch(
+        &self,
+        key: &str,
+        bytes: u64,
+        load: impl Fn() -> Pending<V>,
+    ) -> Prefetch<V> {
         Prefetch(self.begin(key, bytes, Progress::Prefetched, &load))
     }
 
     /// `None` unless the object is in the cache, or on its way.
-    pub fn progress(&self, key: &str) -> Option<Progress> {
+    pub(crate) fn progress(&self, key: &str) -> Option<Progress> {
         self.slots.lock().by_key.get(key).map(|slot| slot.progress)
     }
 
@@ -181,14 +186,14 @@ impl<V: Send + Sync + 'static> Cache<V> {
     }
 
     /// Lets an object go as soon as its room is needed.
-    pub fn release(&self, key: &str) {
+    pub(crate) fn release(&self, key: &str) {
         if let Some(slot) = self.slots.lock().by_key.get_mut(key) {
             slot.progress = Progress::Spent;
         }
     }
 
     /// Drops the objects that were not used for this time.
-    pub fn expire(&self, idle: Duration) {
+    pub(crate) fn expire(&self, idle: Duration) {
         let (slots, now) = (&mut *self.slots.lock(), Instant::now());
         slots.by_key.retain(|_, slot| slot.is_needed(now) || now < slot.used_at + idle);
         slots.bytes = slots.by_key.values().map(|slot| slot.bytes).sum();
@@ -196,11 +201,11 @@ impl<V: Send + Sync + 'static> Cache<V> {
 }
 
 /// An object on its way.
-pub struct Prefetch<V>(Option<watch::Receiver<Loaded<V>>>);
+pub(crate) struct Prefetch<V>(Option<watch::Receiver<Loaded<V>>>);
 
 impl<V> Prefetch<V> {
     /// `None` if there was no room, or if the load failed.
-    pub async fn loaded(self) -> Option<Arc<V>> {
+    pub(crate) async fn loaded(self) -> Option<Arc<V>> {
         loaded(self.0?).await.ok()
     }
 }

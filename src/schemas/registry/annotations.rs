@@ -8,10 +8,10 @@ use serde_json::Value;
 use klog_base::Order as _;
 
 /// The property that repeats the number of its version.
-pub const VERSION: &str = "confluent:version";
+pub(crate) const VERSION: &str = "confluent:version";
 
 /// Clients send `{}` or members that are null for annotations that they do not have.
-pub fn is_blank(value: &Value) -> bool {
+pub(crate) fn is_blank(value: &Value) -> bool {
     match value {
         Value::Object(members) => members.values().all(is_blank),
         Value::Array(items) => items.is_empty(),
@@ -20,7 +20,7 @@ pub fn is_blank(value: &Value) -> bool {
 }
 
 /// Each new version keeps a copy of the annotations as a tree, so their memory is limited.
-pub fn is_too_large(annotations: &Value) -> bool {
+pub(crate) fn is_too_large(annotations: &Value) -> bool {
     fn memory(value: &Value) -> usize {
         32 + match value {
             Value::String(text) => text.len(),
@@ -34,17 +34,17 @@ pub fn is_too_large(annotations: &Value) -> bool {
     memory(annotations) > 1 << 20
 }
 
-pub fn property<'a>(metadata: &'a Option<Value>, name: &str) -> Option<&'a str> {
+pub(crate) fn property<'a>(metadata: &'a Option<Value>, name: &str) -> Option<&'a str> {
     metadata.as_ref()?["properties"][name].as_str()
 }
 
-pub fn rules(rule_set: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn rules(rule_set: &Value) -> impl Iterator<Item = &Value> {
     let lists = ["migrationRules", "domainRules", "encodingRules"].into_iter();
     lists.filter_map(|list| rule_set[list].as_array()).flatten()
 }
 
 /// Adds the annotations to a GUID in the order of Confluent's registry.
-pub fn hash(metadata: Option<&Value>, rule_set: Option<&Value>, into: &mut Md5) {
+pub(crate) fn hash(metadata: Option<&Value>, rule_set: Option<&Value>, into: &mut Md5) {
     if let Some(metadata) = metadata {
         into.update([1]);
         for key in ["tags", "properties", "sensitive"] {
@@ -93,7 +93,7 @@ fn hash_sorted(value: &Value, into: &mut Md5) {
 }
 
 /// Ignores members that say nothing, the order of tags, and the number of the version.
-pub fn are_equal(a: &Option<Value>, b: &Option<Value>) -> bool {
+pub(crate) fn are_equal(a: &Option<Value>, b: &Option<Value>) -> bool {
     fn essence(value: &Value) -> Value {
         match value {
             Value::Object(members) => {
@@ -116,7 +116,7 @@ pub fn are_equal(a: &Option<Value>, b: &Option<Value>) -> bool {
 }
 
 /// A later layer replaces the tags, properties and rules of the same name.
-pub fn merged(layers: [&Option<Value>; 3]) -> Option<Value> {
+pub(crate) fn merged(layers: [&Option<Value>; 3]) -> Option<Value> {
     let name = |item: &Value| item.get("name").unwrap_or(item).to_string();
     let mut all = serde_json::Map::new();
     for (key, new) in layers.into_iter().flatten().filter_map(Value::as_object).flatten() {

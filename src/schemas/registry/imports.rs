@@ -32,7 +32,7 @@ pub fn qualified(context: &str, subject: &str) -> String {
 }
 
 /// Each import follows those that it refers to.
-pub fn collect<'a>(
+pub(crate) fn collect<'a>(
     context: &str,
     references: &[Reference],
     find: impl Fn(&str, i32) -> Option<&'a Definition>,

@@ -73,15 +73,15 @@ impl Version {
         }
     }
 
-    pub fn context(&self) -> &str {
+    pub(crate) fn context(&self) -> &str {
         context_of(&self.subject)
     }
 
-    pub fn words(&self) -> &Words {
+    pub(crate) fn words(&self) -> &Words {
         self.words.get_or_init(|| Words::of(&self.definition.schema))
     }
 
-    pub fn to_change(&self, deleted: bool) -> Change {
+    pub(crate) fn to_change(&self, deleted: bool) -> Change {
         let value = Some(Box::new(VersionValue {
             deleted,
             ..VersionValue::new(self.id, self.guid, self.definition.clone())

@@ -2,10 +2,10 @@
 //! only the schemas that may contain its name.
 
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Words([u128; 8]);
+pub(crate) struct Words([u128; 8]);
 
 impl Words {
-    pub fn of(text: &str) -> Words {
+    pub(crate) fn of(text: &str) -> Words {
         let mut words = Words::default();
         for word in
             text.as_bytes().split(|it| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty())
@@ -16,7 +16,7 @@ impl Words {
         words
     }
 
-    pub fn may_contain(&self, other: &Words) -> bool {
+    pub(crate) fn may_contain(&self, other: &Words) -> bool {
         self.0.iter().zip(other.0).all(|(own, other)| own & other == other)
     }
 }

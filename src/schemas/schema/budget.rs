@@ -46,12 +46,12 @@ pub(crate) struct Steps<'a> {
 }
 
 impl Steps<'_> {
-    pub fn new(request: &StepBudget) -> Steps<'_> {
+    pub(crate) fn new(request: &StepBudget) -> Steps<'_> {
         Steps { taken: 0, request }
     }
 
     /// Returns whether the comparison may continue.
-    pub fn take(&mut self, steps: usize) -> bool {
+    pub(crate) fn take(&mut self, steps: usize) -> bool {
         if !self.are_spent() {
             self.taken += steps;
             self.request.spend(steps);
@@ -59,11 +59,11 @@ impl Steps<'_> {
         !self.are_spent()
     }
 
-    pub fn take_bytes(&mut self, bytes: usize) -> bool {
+    pub(crate) fn take_bytes(&mut self, bytes: usize) -> bool {
         self.take(bytes / BYTES_PER_STEP)
     }
 
-    pub fn are_spent(&self) -> bool {
+    pub(crate) fn are_spent(&self) -> bool {
         self.taken >= MAX_COMPARISONS || self.request.left() == 0
     }
 }

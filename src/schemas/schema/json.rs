@@ -22,7 +22,7 @@ pub(super) enum Json<'a> {
 }
 
 impl<'a> Json<'a> {
-    pub fn parse(bytes: &'a [u8]) -> Result<Json<'a>, Mismatch> {
+    pub(crate) fn parse(bytes: &'a [u8]) -> Result<Json<'a>, Mismatch> {
         Json::of(checked(bytes)?).map_err(not_json)
     }
 
@@ -46,7 +46,7 @@ impl<'a> Json<'a> {
     }
 
     /// The value, or its kind, for a message.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Json::Null => "null".to_owned(),
             Json::Bool(value) => value.to_string(),
@@ -58,7 +58,7 @@ impl<'a> Json<'a> {
     }
 
     /// Appends the value with the keys of all objects sorted.
-    pub fn write_sorted(&self, out: &mut Vec<u8>) {
+    pub(crate) fn write_sorted(&self, out: &mut Vec<u8>) {
         match self {
             Json::String(text) => put_string(out, text),
             Json::Array(items) => {

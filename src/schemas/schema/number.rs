@@ -13,7 +13,7 @@ fn digits(text: &str) -> (String, i64) {
 }
 
 /// Whether a float has all the digits of `text`, from which it was parsed.
-pub fn holds<T: Copy + Into<f64> + serde::Serialize>(float: T, text: &str) -> bool {
+pub(crate) fn holds<T: Copy + Into<f64> + serde::Serialize>(float: T, text: &str) -> bool {
     /// No double has more significant digits.
     const MOST: usize = 767;
     let (given, wide) = (digits(text), float.into());
@@ -25,12 +25,12 @@ pub fn holds<T: Copy + Into<f64> + serde::Serialize>(float: T, text: &str) -> bo
 }
 
 /// Whether a float is exactly the integer `text`.
-pub fn is_integer(float: f64, text: &str) -> bool {
+pub(crate) fn is_integer(float: f64, text: &str) -> bool {
     digits(&format!("{float:.0}")) == digits(text)
 }
 
 /// Both numbers have at most the digits and the range of a double or a 64-bit integer.
-pub fn is_multiple(number: &str, of: &str) -> bool {
+pub(crate) fn is_multiple(number: &str, of: &str) -> bool {
     let ((number, high), (of, low)) = (digits(number), digits(of));
     match (number.parse::<u128>(), of.parse::<u128>()) {
         (Ok(number), Ok(of)) => {

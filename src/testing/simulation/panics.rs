@@ -6,7 +6,7 @@ use std::sync::Once;
 
 /// A panic's message, and the file and line where it happened.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Panic {
+pub(crate) struct Panic {
     pub message: String,
     pub place: String,
 }
@@ -18,7 +18,7 @@ thread_local! {
 
 /// Does some work, and returns its panic as an error. With `RUST_BACKTRACE` the process reports the
 /// panic as well, as any other one.
-pub fn catch<R>(work: impl FnOnce() -> R) -> Result<R, Panic> {
+pub(crate) fn catch<R>(work: impl FnOnce() -> R) -> Result<R, Panic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let report = take_hook();

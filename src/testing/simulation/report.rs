@@ -21,7 +21,7 @@ pub struct Finding {
 }
 
 /// A simulated cluster or machine, which lives once.
-pub trait Simulated {
+pub(crate) trait Simulated {
     /// Lives through faults to the end. Returns the first broken invariant.
     fn run_to_end(&mut self) -> Option<Finding>;
 
@@ -31,7 +31,7 @@ pub trait Simulated {
 }
 
 /// Lets a world live, and reports a panic as a finding.
-pub fn observe(mut world: impl Simulated) -> Report {
+pub(crate) fn observe(mut world: impl Simulated) -> Report {
     let finding = catch(|| world.run_to_end()).unwrap_or_else(|panic| Some(found(panic)));
     Report { time_ms: world.elapsed_ms(), events: world.events(), finding }
 }

@@ -8,14 +8,14 @@ use regex::Regex;
 const NAME_LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
 #[derive(Default)]
-pub struct Claims {
+pub(crate) struct Claims {
     pub documents: Vec<Claim>,
     /// Topics that the caller keeps out of the plan.
     pub excluded: Vec<Regex>,
 }
 
 /// A document's claim that its sections list everything within its scope.
-pub struct Claim {
+pub(crate) struct Claim {
     pub file: Rc<str>,
     pub sections: Vec<Section>,
     pub only: Option<Regex>,
@@ -23,7 +23,7 @@ pub struct Claim {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Section {
+pub(crate) enum Section {
     Configs,
     Topics,
     Acls,
@@ -33,13 +33,13 @@ pub enum Section {
 impl Claims {
     /// Whether the files claim to list all items of a section like one that concerns this `topic`, or
     /// none. A document with a scope claims only its own topics and their ACLs.
-    pub fn has(&self, section: Section, topic: Option<&str>) -> bool {
+    pub(crate) fn has(&self, section: Section, topic: Option<&str>) -> bool {
         !self.excluded.iter().any(|it| topic.is_some_and(|topic| it.is_match(topic)))
             && self.with(section).any(|claim| self.covers(claim, topic))
     }
 
     /// An ACL on a prefix or on all topics is claimed only together with every topic that it guards.
-    pub fn has_acl(&self, acl: &Acl) -> bool {
+    pub(crate) fn has_acl(&self, acl: &Acl) -> bool {
         let has = |topic: Option<&str>| self.has(Section::Acls, topic);
         let has_exceptions =
             !self.excluded.is_empty() || self.documents.iter().any(|it| it.except.is_some());
@@ -55,12 +55,12 @@ impl Claims {
     }
 
     /// The patterns that keep topics out of the plan.
-    pub fn exclusions(&self) -> impl Iterator<Item = &Regex> {
+    pub(crate) fn exclusions(&self) -> impl Iterator<Item = &Regex> {
         self.excluded.iter().chain(self.documents.iter().filter_map(|it| it.except.as_ref()))
     }
 
     /// Whether a topic is within the scope of a file.
-    pub fn may_list(&self, file: &str, topic: &str) -> bool {
+    pub(crate) fn may_list(&self, file: &str, topic: &str) -> bool {
         self.with(Section::Topics).any(|it| *it.file == *file && self.covers(it, Some(topic)))
     }
 
@@ -86,6 +86,6 @@ impl Claims {
 }
 
 /// The name or the prefix of the topics that an ACL is about.
-pub fn topic_of(acl: &Acl) -> Option<&str> {
+pub(crate) fn topic_of(acl: &Acl) -> Option<&str> {
     (acl.resource == ResourceType::Topic && *acl.name != *WILDCARD).then_some(&*acl.name)
 }

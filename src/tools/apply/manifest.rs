@@ -15,7 +15,7 @@ use crate::yaml::{self, Entry, Place, Problem, Value};
 use crate::{DEFAULT, UNMANAGED};
 
 /// Values with the place that sets them.
-pub type Placed<K, V> = BTreeMap<K, (V, Place)>;
+pub(crate) type Placed<K, V> = BTreeMap<K, (V, Place)>;
 
 /// The union of all files. A section that no file has is `None`: klog leaves it alone.
 #[derive(Default)]
@@ -29,7 +29,7 @@ pub struct Manifest {
     pub(crate) quotas: Option<BTreeMap<QuotaEntity, Placed<String, f64>>>,
 }
 
-pub struct Topic {
+pub(crate) struct Topic {
     /// `None`: the default for a new topic, and no change for an existing one.
     pub partitions: Option<(i32, Place)>,
     pub replication_factor: Option<(i16, Place)>,

@@ -14,7 +14,7 @@ const TRANSIENT: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 /// A part of the state, or the reason why this user cannot see it.
-pub type Section<T> = Result<T, Unreadable>;
+pub(crate) type Section<T> = Result<T, Unreadable>;
 
 /// The reason why a part of the cluster is unknown.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
@@ -25,7 +25,7 @@ pub enum Unreadable {
     Absent,
 }
 
-pub struct State {
+pub(crate) struct State {
     pub cluster_id: String,
     /// The number of running brokers.
     pub brokers: usize,
@@ -39,7 +39,7 @@ pub struct State {
     pub quotas: Section<BTreeMap<QuotaEntity, BTreeMap<String, f64>>>,
 }
 
-pub struct Topic {
+pub(crate) struct Topic {
     pub partitions: usize,
     /// Of the partition with the fewest replicas: a move adds some for a while.
     pub replication_factor: usize,
@@ -48,7 +48,7 @@ pub struct Topic {
 
 /// The configs of a topic, or those for all brokers.
 #[derive(Default)]
-pub struct Values {
+pub(crate) struct Values {
     /// Set for exactly this resource.
     pub own: BTreeMap<String, String>,
     /// The values that apply to the other keys.
@@ -73,14 +73,14 @@ impl Values {
     }
 
     /// The value that applies, if it is known.
-    pub fn effective(&self, key: &str) -> Option<&str> {
+    pub(crate) fn effective(&self, key: &str) -> Option<&str> {
         self.own.get(key).or_else(|| self.inherited.get(key)).map(String::as_str)
     }
 }
 
 impl State {
     /// Whether the cluster, its registry or a tool keeps its state in the topic.
-    pub fn holds_state(&self, topic: &TopicName) -> bool {
+    pub(crate) fn holds_state(&self, topic: &TopicName) -> bool {
         topic.holds_state() || self.registry_topics.iter().any(|it| it == topic.as_str())
     }
 
@@ -88,7 +88,10 @@ impl State {
     ///
     /// # Errors
     /// If the cluster does not answer, or refuses for another reason than a missing right or API.
-    pub async fn read(admin: &Admin, wanted: &dyn Fn(&str) -> bool) -> Result<State, ClientError> {
+    pub(crate) async fn read(
+        admin: &Admin,
+        wanted: &dyn Fn(&str) -> bool,
+    ) -> Result<State, ClientError> {
         let (cluster, described, acls, quotas) = tokio::join!(
             admin.describe_cluster(),
             admin.describe_all_topics(),

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::yaml::Place;
 
 /// One request to the cluster.
-pub enum Action {
+pub(crate) enum Action {
     Configure(ConfigResource, Vec<ConfigChange>),
     CreateTopic(NewTopic),
     Resize(TopicName, usize),
@@ -23,7 +23,7 @@ pub enum Action {
 impl Action {
     /// The order of execution. New ACLs precede the deletion of old ones, so that no client is
     /// locked out in between. Old ACLs go last, because the other steps may need them.
-    pub fn rank(&self) -> u8 {
+    pub(crate) fn rank(&self) -> u8 {
         match self {
             Action::Configure(ConfigResource::Broker(_), _) => 0,
             Action::CreateTopic(_) => 1,
@@ -38,7 +38,7 @@ impl Action {
     }
 
     /// Whether both can be part of one batch.
-    pub fn goes_with(&self, other: &Action) -> bool {
+    pub(crate) fn goes_with(&self, other: &Action) -> bool {
         self.rank() == other.rank()
     }
 }

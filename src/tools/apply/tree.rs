@@ -5,26 +5,26 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 /// The output, in the order in which it is printed.
-pub enum Tree {
+pub(crate) enum Tree {
     /// Text, a number, or a short list.
     Leaf(Value),
     List(Vec<Tree>),
     Map(Vec<(String, Tree)>),
 }
 
-pub fn leaf(key: &str, value: impl Into<Value>) -> (String, Tree) {
+pub(crate) fn leaf(key: &str, value: impl Into<Value>) -> (String, Tree) {
     (key.to_owned(), Tree::Leaf(value.into()))
 }
 
 impl Tree {
-    pub fn yaml(&self) -> String {
+    pub(crate) fn yaml(&self) -> String {
         let mut text = String::new();
         write_yaml(&mut text, self, 0, false);
         text
     }
 
     /// The tree as JSON on one line.
-    pub fn json(&self) -> String {
+    pub(crate) fn json(&self) -> String {
         format!("{}\n", escaped(&to_json(self).to_string()))
     }
 }

@@ -52,13 +52,13 @@ pub enum UnmanagedConfig {
 
 /// Aliases share their value, so that nested ones cannot fill the memory.
 #[derive(Clone, Debug)]
-pub struct Node {
+pub(crate) struct Node {
     pub place: Place,
     pub value: Rc<Value>,
 }
 
 #[derive(Debug)]
-pub enum Value {
+pub(crate) enum Value {
     Null,
     Text(String),
     List(Vec<Node>),
@@ -66,7 +66,7 @@ pub enum Value {
 }
 
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub(crate) struct Entry {
     pub key: String,
     pub place: Place,
     pub node: Node,
@@ -76,7 +76,7 @@ pub struct Entry {
 ///
 /// # Errors
 /// The first error of syntax.
-pub fn parse(file: &str, text: &str, aliased: &mut usize) -> Result<Vec<Node>, Problem> {
+pub(crate) fn parse(file: &str, text: &str, aliased: &mut usize) -> Result<Vec<Node>, Problem> {
     let text = without_typography(text);
     let place = Place { file: file.into(), line: 1 };
     let is_tabbed = |line: &str| line.trim_start_matches(' ').starts_with('\t');

@@ -18,7 +18,7 @@ struct Logins<'a> {
     has_plugin: bool,
 }
 
-pub fn check(cluster: &Cluster, findings: &mut Findings) {
+pub(crate) fn check(cluster: &Cluster, findings: &mut Findings) {
     // Listeners may have values of their own.
     let values = |key: &'static str| {
         let configs = cluster.broker_configs().flat_map(|(_, configs)| configs);

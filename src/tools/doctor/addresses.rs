@@ -16,7 +16,7 @@ const DAY_MS: i64 = 86_400_000;
 /// A certificate is due for renewal in its last 30 days, or in the last third of a short life.
 const RENEWAL_MS: i64 = 30 * DAY_MS;
 
-pub fn check(facts: &Facts, findings: &mut Findings) {
+pub(crate) fn check(facts: &Facts, findings: &mut Findings) {
     let advertised = facts.advertised.iter().map(|(node, probe)| (Some(*node), probe));
     let all = advertised.chain(facts.bootstrap.iter().map(|probe| (None, probe)));
     let mut seen = BTreeSet::new();

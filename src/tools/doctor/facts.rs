@@ -23,7 +23,7 @@ use super::stalls::Stalls;
 /// Kafka's default of `transaction.max.timeout.ms`.
 const LONGEST_TRANSACTION_MS: i64 = 900_000;
 /// The share of `retention.ms` after which an unread record is about to be deleted, in percent.
-pub const EXPIRING_PERCENT: i64 = 90;
+pub(crate) const EXPIRING_PERCENT: i64 = 90;
 
 pub struct Facts {
     pub config: ClientConfig,
@@ -236,7 +236,7 @@ impl Cluster {
     }
 
     /// Whether retention applies to a topic. Without its configs: the default.
-    pub fn has_retention(&self, topic: &str) -> bool {
+    pub(crate) fn has_retention(&self, topic: &str) -> bool {
         self.topic_config(topic, "cleanup.policy").is_none_or(|policy| policy.contains("delete"))
     }
 

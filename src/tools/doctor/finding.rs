@@ -41,18 +41,18 @@ pub struct Wording {
 }
 
 /// Collects findings, and points their commands at the cluster that was examined.
-pub struct Findings {
+pub(crate) struct Findings {
     all: Vec<Finding>,
     pub wording: Wording,
 }
 
 impl Findings {
-    pub fn new(wording: Wording) -> Findings {
+    pub(crate) fn new(wording: Wording) -> Findings {
         Findings { all: Vec::new(), wording }
     }
 
     /// `command` is a command line without `klog` and without options for the connection.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         (severity, check): (Severity, &'static str),
         problem: impl Into<String>,
@@ -70,7 +70,7 @@ impl Findings {
     }
 
     /// Adds a finding whose command examines one address again, with more `options`.
-    pub fn add_for_address(
+    pub(crate) fn add_for_address(
         &mut self,
         (severity, check): (Severity, &'static str),
         problem: String,
@@ -83,7 +83,7 @@ impl Findings {
     }
 
     /// Adds a note for each check that could not run.
-    pub fn add_gaps(&mut self, facts: &Facts) {
+    pub(crate) fn add_gaps(&mut self, facts: &Facts) {
         let user = facts.config.security.sasl.as_ref().map_or("NAME", |sasl| &sasl.username);
         for (subject, obstacle) in &facts.gaps {
             let (cause, command) = match obstacle {
@@ -106,7 +106,7 @@ impl Findings {
     }
 
     /// The worst first; those of one check stay together.
-    pub fn sorted(self) -> Vec<Finding> {
+    pub(crate) fn sorted(self) -> Vec<Finding> {
         let first_of = |check| self.all.iter().position(|it| it.check == check);
         let mut sorted = self.all.clone();
         sorted.sort_by_cached_key(|it| (it.severity, first_of(it.check)));

@@ -17,7 +17,7 @@ const COORDINATOR_TOPICS: [(&str, &str, &str); 3] = [
     ("__share_group_state", "share.coordinator.state.topic.replication.factor", "share groups"),
 ];
 
-pub fn check(cluster: &Cluster, findings: &mut Findings) {
+pub(crate) fn check(cluster: &Cluster, findings: &mut Findings) {
     replication_factors(cluster, findings);
     compaction(cluster, findings);
     for group in &cluster.groups {

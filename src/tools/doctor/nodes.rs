@@ -43,7 +43,7 @@ const UNEVEN_BYTES: i64 = 100 << 20;
 const FREE_PERCENT: i64 = 5;
 const FREE_BYTES: i64 = 100 << 30;
 
-pub fn check(cluster: &Cluster, findings: &mut Findings) {
+pub(crate) fn check(cluster: &Cluster, findings: &mut Findings) {
     states(cluster, findings);
     quorum(cluster, findings);
     SHARED_KEYS.iter().for_each(|key| shared_config(cluster, key, findings));

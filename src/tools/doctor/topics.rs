@@ -11,7 +11,7 @@ use super::facts::Cluster;
 use super::finding::Findings;
 use super::finding::Severity::{Error, Warning};
 
-pub fn check(cluster: &Cluster, findings: &mut Findings) {
+pub(crate) fn check(cluster: &Cluster, findings: &mut Findings) {
     availability(cluster, findings);
     cluster.survey.topics.iter().for_each(|topic| replicas(cluster, topic, findings));
     moves(cluster, findings);

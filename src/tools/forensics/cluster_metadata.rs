@@ -15,7 +15,7 @@ use klog_os::Disk;
 use klog_record::Record;
 
 /// The folder of the metadata log.
-pub const METADATA_FOLDER: &str = "__cluster_metadata-0";
+pub(crate) const METADATA_FOLDER: &str = "__cluster_metadata-0";
 
 /// The cluster metadata, as far as the log is readable.
 #[derive(Debug, Default)]

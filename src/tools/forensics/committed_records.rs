@@ -12,7 +12,7 @@ use klog_os::Disk;
 use klog_record::{MAX_DECOMPRESSED_BYTES, Record};
 
 /// Calls `note` with every visible record. Returns false if any batch was damaged.
-pub fn for_each_committed_record(
+pub(crate) fn for_each_committed_record(
     disk: &dyn Disk,
     segments: Segments,
     outcomes: &TxnOutcomes,

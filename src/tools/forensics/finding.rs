@@ -122,7 +122,7 @@ impl Finding {
 const RESTORE_PREFIX: &str = "cp COPY/";
 
 /// The command that restores a file or folder from a backup.
-pub fn restore_command(name: &str, path: &Path) -> String {
+pub(crate) fn restore_command(name: &str, path: &Path) -> String {
     format!("{RESTORE_PREFIX}{name} {}", quoted(path))
 }
 

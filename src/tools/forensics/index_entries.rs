@@ -110,7 +110,7 @@ fn end_of_data(file: &dyn DiskFile, mut end: u64) -> io::Result<u64> {
 }
 
 /// Reports bytes after the last whole entry.
-pub fn check_length<E: IndexEntry>(
+pub(crate) fn check_length<E: IndexEntry>(
     path: &Path,
     file: &dyn DiskFile,
     kind: FindingKind,

@@ -12,7 +12,7 @@ const WINDOW: usize = 256 << 10;
 
 /// Offsets that belong to the segment. A batch with other offsets may be the content of a record.
 #[derive(Clone, Copy, Debug)]
-pub struct OffsetRange {
+pub(crate) struct OffsetRange {
     /// Lowest allowed offset.
     pub first: i64,
     /// First offset that is too high.
@@ -20,7 +20,7 @@ pub struct OffsetRange {
 }
 
 /// Returns the first position at or after `from` with a whole batch whose offsets are in range.
-pub fn next_batch(
+pub(crate) fn next_batch(
     file: &dyn DiskFile,
     from: u64,
     end: u64,
@@ -53,7 +53,7 @@ pub fn next_batch(
 }
 
 /// True if a batch with a correct checksum and offsets in range begins at `position`.
-pub fn is_whole_batch_at(
+pub(crate) fn is_whole_batch_at(
     file: &dyn DiskFile,
     position: u64,
     end: u64,
@@ -68,7 +68,12 @@ pub fn is_whole_batch_at(
 
 /// True if a batch header with exactly this base offset begins at `position`. Its checksum is not
 /// verified.
-pub fn is_header_at(file: &dyn DiskFile, position: u64, end: u64, offset: i64) -> io::Result<bool> {
+pub(crate) fn is_header_at(
+    file: &dyn DiskFile,
+    position: u64,
+    end: u64,
+    offset: i64,
+) -> io::Result<bool> {
     let (head, length) = head_at(file, position, end)?;
     let wanted = OffsetRange { first: offset, limit: i64::MAX };
     let is_plausible = is_plausible(&head[..length], end.saturating_sub(position), wanted);
@@ -86,7 +91,7 @@ fn head_at(file: &dyn DiskFile, position: u64, end: u64) -> io::Result<([u8; HEA
 }
 
 /// True if all bytes from `position` to `end` are zero.
-pub fn is_zero(file: &dyn DiskFile, position: u64, end: u64) -> io::Result<bool> {
+pub(crate) fn is_zero(file: &dyn DiskFile, position: u64, end: u64) -> io::Result<bool> {
     let mut window = vec![0; WINDOW];
     let mut at = position;
     while at < end {

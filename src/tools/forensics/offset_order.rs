@@ -12,7 +12,7 @@ const AHEAD: usize = 4;
 
 /// The place of a batch in the offset order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Placement {
+pub(crate) enum Placement {
     /// Its offsets lie between those of its neighbours.
     InOrder,
     Misplaced {
@@ -48,7 +48,7 @@ impl BatchOffsets {
 }
 
 /// A scan that also checks the order of offsets.
-pub struct OrderedScan<'a> {
+pub(crate) struct OrderedScan<'a> {
     scan: SalvageScan<'a>,
     ahead: VecDeque<ScanItem>,
     bounds: SegmentBounds,
@@ -60,7 +60,7 @@ pub struct OrderedScan<'a> {
 
 impl<'a> OrderedScan<'a> {
     /// `scan` must start at the beginning of the segment.
-    pub fn new(scan: SalvageScan<'a>, bounds: SegmentBounds) -> OrderedScan<'a> {
+    pub(crate) fn new(scan: SalvageScan<'a>, bounds: SegmentBounds) -> OrderedScan<'a> {
         let last = bounds.base.saturating_sub(1);
         OrderedScan {
             scan: scan.below(bounds.limit),
@@ -72,12 +72,12 @@ impl<'a> OrderedScan<'a> {
     }
 
     /// The offset after the last batch in order.
-    pub fn expected(&self) -> i64 {
+    pub(crate) fn expected(&self) -> i64 {
         self.last.saturating_add(1)
     }
 
     /// First offset of the next item, if it is a batch with a correct checksum.
-    pub fn peek_first(&self) -> Option<i64> {
+    pub(crate) fn peek_first(&self) -> Option<i64> {
         match self.ahead.front() {
             Some(ScanItem::Batch(scanned)) if scanned.crc.is_ok() => Some(scanned.first_offset()),
             _ => None,
@@ -86,7 +86,7 @@ impl<'a> OrderedScan<'a> {
 
     /// Returns the next item. A batch with a wrong checksum counts as misplaced, because its
     /// offsets are unreliable.
-    pub fn next(&mut self) -> io::Result<Option<(ScanItem, Placement)>> {
+    pub(crate) fn next(&mut self) -> io::Result<Option<(ScanItem, Placement)>> {
         while self.ahead.len() <= AHEAD {
             let Some(item) = self.scan.next()? else { break };
             self.ahead.push_back(item);

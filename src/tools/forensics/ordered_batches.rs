@@ -14,7 +14,7 @@ use klog_record::{Batch, BatchHeader};
 
 /// Calls `visit` with every batch of format 2, in offset order. If `is_sound`, the checksums of the
 /// segment were verified before, and only headers are read.
-pub fn for_each_ordered_batch(
+pub(crate) fn for_each_ordered_batch(
     path: &Path,
     file: &Arc<dyn DiskFile>,
     bounds: SegmentBounds,
@@ -50,7 +50,7 @@ pub fn for_each_ordered_batch(
 }
 
 /// Applies a batch to the producer state. Returns the transaction that an abort marker ends.
-pub fn note(
+pub(crate) fn note(
     producers: &mut ProducerStates,
     file: &Arc<dyn DiskFile>,
     found: &FileBatch,

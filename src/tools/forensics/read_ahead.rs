@@ -55,7 +55,7 @@ impl ReadAheadOptions {
 
 /// Sound batches that follow each other without a gap. At the first damage, the scan takes over and
 /// finds the cause.
-pub struct ReadAhead {
+pub(crate) struct ReadAhead {
     job: Arc<Job>,
     /// Checked batches that the scan has not taken yet.
     batches: std::vec::IntoIter<ScannedBatch>,
@@ -72,7 +72,7 @@ struct Job {
 }
 
 impl ReadAhead {
-    pub fn new(
+    pub(crate) fn new(
         file: Arc<dyn DiskFile>,
         position: u64,
         end: u64,
@@ -85,7 +85,7 @@ impl ReadAhead {
     }
 
     /// Returns the batch at `position`, if a thread has read it and it is sound.
-    pub fn next(&mut self, position: u64) -> Option<ScannedBatch> {
+    pub(crate) fn next(&mut self, position: u64) -> Option<ScannedBatch> {
         if self.running.is_none() && position >= self.from && position < self.job.end {
             // If no thread can be started, the scan continues alone.
             self.running =

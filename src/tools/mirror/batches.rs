@@ -18,7 +18,7 @@ use klog_record::{
 /// Smaller batches are merged: a request takes only one batch per partition.
 const SMALL_BYTES: usize = 4 << 10;
 /// The size of merged batches, unless the topic's limit is lower.
-pub const MERGED_BYTES: usize = 256 << 10;
+pub(crate) const MERGED_BYTES: usize = 256 << 10;
 
 /// The reason why a batch cannot be read or built again.
 #[derive(Debug, thiserror::Error)]
@@ -46,7 +46,7 @@ impl BatchFault {
 ///
 /// # Errors
 /// If a batch is damaged.
-pub fn committed(
+pub(crate) fn committed(
     bytes: Bytes,
     position: i64,
     mut aborted: Vec<(i64, i64)>,
@@ -97,7 +97,7 @@ fn is_abort(marker: &Batch) -> bool {
 ///
 /// # Errors
 /// If a batch is damaged.
-pub fn before(mut batches: Vec<Batch>, end: i64) -> Result<Vec<Batch>, BatchFault> {
+pub(crate) fn before(mut batches: Vec<Batch>, end: i64) -> Result<Vec<Batch>, BatchFault> {
     batches.retain(|batch| batch.header().base_offset < end);
     if let Some(last) = batches.pop_if(|last| last.header().last_offset() >= end) {
         batches.extend(rebuilt(&AnyBatch::V2(last), 0..end)?);
@@ -132,7 +132,7 @@ fn append(builder: &mut BatchBuilder, record: &Record) -> Result<(), BatchFault>
 ///
 /// # Errors
 /// If the batch is damaged.
-pub fn decode(batch: &Batch) -> Result<Vec<Record>, BatchFault> {
+pub(crate) fn decode(batch: &Batch) -> Result<Vec<Record>, BatchFault> {
     let all = records(batch, MAX_DECOMPRESSED_BYTES).and_then(Iterator::collect);
     all.map_err(|error| BatchFault::Records(error.into()).at(batch.header().base_offset))
 }
@@ -142,7 +142,7 @@ pub fn decode(batch: &Batch) -> Result<Vec<Record>, BatchFault> {
 ///
 /// # Errors
 /// If a batch is damaged.
-pub fn repack(
+pub(crate) fn repack(
     batches: Vec<Batch>,
     max_bytes: usize,
     mut run: impl FnMut(i64, u32),
@@ -195,7 +195,11 @@ fn is_sendable(header: &BatchHeader) -> bool {
 }
 
 /// The header that a batch gets from another producer, outside of any transaction.
-pub fn header_of(batch: &Batch, producer: BatchProducer, base_offset: i64) -> [u8; HEADER_LEN] {
+pub(crate) fn header_of(
+    batch: &Batch,
+    producer: BatchProducer,
+    base_offset: i64,
+) -> [u8; HEADER_LEN] {
     let old = batch.header();
     let mut header = BatchHeader {
         base_offset,

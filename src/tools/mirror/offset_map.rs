@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 const RUNS_PER_CHUNK: usize = 128;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Chunk {
+pub(crate) struct Chunk {
     /// Counts the chunks of a partition.
     pub number: u64,
     source: i64,
@@ -38,7 +38,7 @@ impl Chunk {
 }
 
 #[derive(Debug)]
-pub struct OffsetMap {
+pub(crate) struct OffsetMap {
     closed: VecDeque<Chunk>,
     open: Chunk,
     /// The ends of `open`, in source and target.
@@ -47,13 +47,13 @@ pub struct OffsetMap {
 }
 
 impl OffsetMap {
-    pub fn new(source: i64, target: i64) -> OffsetMap {
+    pub(crate) fn new(source: i64, target: i64) -> OffsetMap {
         let open = Chunk { number: 0, source, target, runs: Vec::new() };
         OffsetMap { closed: VecDeque::new(), open, end: (source, target), changed: [0].into() }
     }
 
     /// The map of stored chunks, in the order of their numbers. `None` if they do not fit together.
-    pub fn from_chunks(mut chunks: Vec<Chunk>) -> Option<OffsetMap> {
+    pub(crate) fn from_chunks(mut chunks: Vec<Chunk>) -> Option<OffsetMap> {
         let fits = |pair: &[Chunk]| {
             let (source, target) = pair[0].end();
             source <= pair[1].source && target == pair[1].target
@@ -63,28 +63,28 @@ impl OffsetMap {
     }
 
     /// The next offset to read.
-    pub fn source_end(&self) -> i64 {
+    pub(crate) fn source_end(&self) -> i64 {
         self.end.0
     }
 
     /// The next offset to write.
-    pub fn target_end(&self) -> i64 {
+    pub(crate) fn target_end(&self) -> i64 {
         self.end.1
     }
 
     /// The source's offset at which the copy began, until the target deletes these records.
-    pub fn origin(&self) -> Option<i64> {
+    pub(crate) fn origin(&self) -> Option<i64> {
         let first = self.closed.front().unwrap_or(&self.open);
         (first.number == 0).then_some(first.source)
     }
 
-    pub fn target_start(&self) -> i64 {
+    pub(crate) fn target_start(&self) -> i64 {
         self.closed.front().unwrap_or(&self.open).target
     }
 
     /// Appends `count` records from the source's offset `first` on. Without records, only skips to
     /// `first`.
-    pub fn push(&mut self, first: i64, count: u32) {
+    pub(crate) fn push(&mut self, first: i64, count: u32) {
         let skip = first.saturating_sub(self.end.0).max(0);
         if skip == 0 && count == 0 {
             return;
@@ -114,7 +114,7 @@ impl OffsetMap {
     }
 
     /// Forgets the records from the target's offset `end` on: they were planned, but not written.
-    pub fn truncate(&mut self, end: i64) {
+    pub(crate) fn truncate(&mut self, end: i64) {
         if end >= self.end.1 {
             return;
         }
@@ -135,7 +135,7 @@ impl OffsetMap {
     }
 
     /// Forgets chunks whose records the target has deleted.
-    pub fn forget_before(&mut self, target_start: i64) {
+    pub(crate) fn forget_before(&mut self, target_start: i64) {
         while self.closed.get(1).unwrap_or(&self.open).target < target_start
             && let Some(chunk) = self.closed.pop_front()
         {
@@ -144,7 +144,7 @@ impl OffsetMap {
     }
 
     /// The target's offset of the first copied record at or behind the source's `offset`.
-    pub fn target_of(&self, offset: i64) -> i64 {
+    pub(crate) fn target_of(&self, offset: i64) -> i64 {
         let chunk = match offset >= self.open.source {
             true => &self.open,
             false => {
@@ -159,7 +159,7 @@ impl OffsetMap {
     }
 
     /// The chunks that have changed since the last call, by number; `None` for a removed one.
-    pub fn take_changes(&mut self) -> Vec<(u64, Option<Chunk>)> {
+    pub(crate) fn take_changes(&mut self) -> Vec<(u64, Option<Chunk>)> {
         let find = |number: u64| match self.closed.binary_search_by_key(&number, |it| it.number) {
             Ok(at) => self.closed.get(at).cloned(),
             Err(_) => (self.open.number == number).then(|| self.open.clone()),
@@ -169,7 +169,7 @@ impl OffsetMap {
         changes
     }
 
-    pub fn numbers(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = u64> {
         self.closed.iter().chain([&self.open]).map(|chunk| chunk.number)
     }
 }

@@ -16,7 +16,7 @@ const SAMPLE_BYTES: usize = 64 << 10;
 
 /// Checks that the source still has the next record of each partition. Returns an empty piece for
 /// each loss that the user accepts, so that the target remembers it.
-pub fn check_positions(
+pub(crate) fn check_positions(
     job: &MirrorJob,
     topics: &[Topic],
     positions: &mut Positions,
@@ -43,7 +43,7 @@ pub fn check_positions(
 }
 
 /// Reports the topics whose copy begins after records that the job asks for.
-pub fn check_origins(
+pub(crate) fn check_origins(
     job: &MirrorJob,
     topics: &[Topic],
     target: &Target<'_>,
@@ -61,7 +61,7 @@ pub fn check_origins(
 }
 
 /// Refuses a topic if the target's retention would delete the first pending records of a partition.
-pub async fn check_retention(
+pub(crate) async fn check_retention(
     source: &mut Source<'_>,
     target: &Target<'_>,
     topic: &Topic,
@@ -87,7 +87,7 @@ pub async fn check_retention(
 }
 
 /// Examines the first records of a topic, which an earlier run may have copied without schemas.
-pub async fn check_schemas(
+pub(crate) async fn check_schemas(
     source: &mut Source<'_>,
     schemas: &mut Schemas<'_>,
     topic: &Topic,

@@ -10,7 +10,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// Decides whether to try again after a failure, and pauses.
-pub struct Retries {
+pub(crate) struct Retries {
     /// `None` retries for ever.
     limit: Option<Duration>,
     failing_since: Option<Instant>,
@@ -19,11 +19,11 @@ pub struct Retries {
 }
 
 impl Retries {
-    pub fn new(limit: Option<Duration>) -> Retries {
+    pub(crate) fn new(limit: Option<Duration>) -> Retries {
         Retries { limit, failing_since: None, failures: 0, reported: String::new() }
     }
 
-    pub fn on_progress(&mut self) {
+    pub(crate) fn on_progress(&mut self) {
         self.failing_since = None;
         self.failures = 0;
         self.reported.clear();
@@ -31,7 +31,7 @@ impl Retries {
 
     /// # Errors
     /// `error`, unless it is transient and there is time left.
-    pub async fn on_failure(&mut self, error: MirrorError) -> Result<(), MirrorError> {
+    pub(crate) async fn on_failure(&mut self, error: MirrorError) -> Result<(), MirrorError> {
         let MirrorError::Transient(cause) = error else { return Err(error) };
         let failing = self.failing_since.get_or_insert_with(Instant::now).elapsed();
         if self.limit.is_some_and(|limit| failing >= limit) {

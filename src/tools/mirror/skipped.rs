@@ -7,7 +7,7 @@ use klog_base::TopicName;
 use crate::error::MirrorError;
 
 #[derive(Default)]
-pub struct Skipped {
+pub(crate) struct Skipped {
     /// By the name on either side.
     topics: BTreeMap<TopicName, MirrorError>,
     groups: BTreeMap<String, MirrorError>,
@@ -20,35 +20,35 @@ impl Skipped {
     ///
     /// # Errors
     /// Any other failure.
-    pub fn add(&mut self, error: MirrorError) -> Result<(), MirrorError> {
+    pub(crate) fn add(&mut self, error: MirrorError) -> Result<(), MirrorError> {
         let Some(topic) = error.topic().filter(|it| !self.has(it)) else { return Err(error) };
         self.topics.insert(topic.clone(), error);
         Ok(())
     }
 
-    pub fn add_group(&mut self, group: String, error: MirrorError) {
+    pub(crate) fn add_group(&mut self, group: String, error: MirrorError) {
         self.groups.insert(group, error);
     }
 
-    pub fn add_partial(&mut self, topic: TopicName, error: MirrorError) {
+    pub(crate) fn add_partial(&mut self, topic: TopicName, error: MirrorError) {
         self.partial.insert(topic, error);
     }
 
-    pub fn has(&self, topic: &str) -> bool {
+    pub(crate) fn has(&self, topic: &str) -> bool {
         self.topics.contains_key(topic)
     }
 
-    pub fn has_topics(&self) -> bool {
+    pub(crate) fn has_topics(&self) -> bool {
         !self.topics.is_empty()
     }
 
-    pub fn failures(&self) -> impl Iterator<Item = &MirrorError> {
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &MirrorError> {
         self.topics.values().chain(self.partial.values()).chain(self.groups.values())
     }
 
     /// # Errors
     /// All failures, with the one that has `ended` the mirror as the last.
-    pub fn finish(self, ended: Result<(), MirrorError>) -> Result<(), MirrorError> {
+    pub(crate) fn finish(self, ended: Result<(), MirrorError>) -> Result<(), MirrorError> {
         let topics = self.topics.into_values().chain(self.partial.into_values());
         let mut all = Vec::from_iter(topics.chain(self.groups.into_values()));
         match ended {

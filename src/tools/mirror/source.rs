@@ -42,7 +42,7 @@ impl Reader {
 }
 
 /// Its callers see the names that the topics have on the target.
-pub struct Source<'a> {
+pub(crate) struct Source<'a> {
     job: &'a MirrorJob,
     pub side: Side,
     reader: Reader,
@@ -53,7 +53,7 @@ pub struct Source<'a> {
 }
 
 impl<'a> Source<'a> {
-    pub fn open(job: &'a MirrorJob, side: Side) -> Result<Source<'a>, MirrorError> {
+    pub(crate) fn open(job: &'a MirrorJob, side: Side) -> Result<Source<'a>, MirrorError> {
         let reader = match job.place(side) {
             Place::Cluster(client) => Reader::Cluster(cluster::Reader::new(client, side)),
             Place::Folder(path) => Reader::Folder(folder::Reader::open(path)?),
@@ -62,14 +62,14 @@ impl<'a> Source<'a> {
     }
 
     /// If the job accepts losses, lets a folder skip damaged and missing batches, with a warning.
-    pub fn skip_damage(&mut self) {
+    pub(crate) fn skip_damage(&mut self) {
         if let Reader::Folder(reader) = &mut self.reader {
             reader.skips_damage = self.job.accept_loss;
         }
     }
 
     /// The id of the cluster whose offsets the records have.
-    pub fn cluster_id(&self) -> String {
+    pub(crate) fn cluster_id(&self) -> String {
         match &self.reader {
             Reader::Cluster(reader) => reader.cluster_id(),
             Reader::Folder(reader) => reader.cluster_id(),
@@ -77,7 +77,7 @@ impl<'a> Source<'a> {
     }
 
     /// The topic of the side's schema registry, if the side says so.
-    pub async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
+    pub(crate) async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
         match &self.reader {
             Reader::Cluster(reader) => reader.registry_topic().await,
             Reader::Folder(reader) => Ok(reader.registry_topic()),
@@ -85,7 +85,7 @@ impl<'a> Source<'a> {
     }
 
     /// Replays the topic of the side's registry, if there is one. Replaces the last survey.
-    pub async fn replay_registry(&mut self, state: &mut State) -> Result<(), MirrorError> {
+    pub(crate) async fn replay_registry(&mut self, state: &mut State) -> Result<(), MirrorError> {
         let name = self.registry_topic().await?;
         let is_it = |it: &str| it == name.as_deref().unwrap_or(TopicName::SCHEMAS);
         let topics = match &mut self.reader {
@@ -113,14 +113,14 @@ impl<'a> Source<'a> {
     }
 
     /// The size of a partition in a folder.
-    pub fn stored_bytes(&self, (topic, number): &Partition) -> Option<u64> {
+    pub(crate) fn stored_bytes(&self, (topic, number): &Partition) -> Option<u64> {
         let Reader::Folder(reader) = &self.reader else { return None };
         reader.stored_bytes(&(self.job.source_name(topic).clone(), *number))
     }
 
     /// Asks for offsets that a survey lacks, as a cluster does not list hidden groups. The topics
     /// have their own names. `None` if the group is hidden.
-    pub async fn confirm_offsets(
+    pub(crate) async fn confirm_offsets(
         &self,
         id: &str,
         is_share: bool,
@@ -132,7 +132,7 @@ impl<'a> Source<'a> {
     }
 
     /// The topics of the job as they are now, and on request the offsets of groups in them.
-    pub async fn survey(
+    pub(crate) async fn survey(
         &mut self,
         skipped: &mut Skipped,
     ) -> Result<(Vec<Topic>, Groups), MirrorError> {
@@ -181,7 +181,7 @@ impl<'a> Source<'a> {
 
     /// The same for the copies of `topics`, on the target. A folder adds the job's topics that the
     /// source lacks: it is their only copy.
-    pub async fn survey_copies(
+    pub(crate) async fn survey_copies(
         &mut self,
         topics: &[Topic],
         skipped: &mut Skipped,
@@ -200,7 +200,7 @@ impl<'a> Source<'a> {
     ///
     /// # Errors
     /// If the user then sees none.
-    pub async fn check_hidden_topics(
+    pub(crate) async fn check_hidden_topics(
         &self,
         topics: &[Topic],
         skipped: &Skipped,
@@ -299,7 +299,7 @@ impl<'a> Source<'a> {
     }
 
     /// Reads from some of the positions. Without new records, waits up to `wait` for them.
-    pub async fn read(
+    pub(crate) async fn read(
         &mut self,
         from: &Positions,
         wait: Duration,
@@ -308,7 +308,7 @@ impl<'a> Source<'a> {
     }
 
     /// The same with `each` bytes per partition, or one larger batch.
-    pub async fn read_up_to(
+    pub(crate) async fn read_up_to(
         &mut self,
         from: &Positions,
         each: usize,

@@ -11,13 +11,13 @@ use crate::topic::{Group, Groups, Partition, Piece, Positions, Topic};
 
 /// Whether a target may be changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Access {
+pub(crate) enum Access {
     Inspect,
     Write,
 }
 
 /// A side that is written.
-pub enum Target<'a> {
+pub(crate) enum Target<'a> {
     Cluster(Box<cluster::Writer>),
     Append(Box<cluster::Appender>, &'a MirrorJob),
     Folder(Box<folder::Writer>),
@@ -25,7 +25,7 @@ pub enum Target<'a> {
 
 impl<'a> Target<'a> {
     /// Reads the state of the mirror. With [`Access::Write`], no other mirror writes afterwards.
-    pub async fn open(
+    pub(crate) async fn open(
         job: &'a MirrorJob,
         source: &Source<'_>,
         access: Access,
@@ -49,7 +49,7 @@ impl<'a> Target<'a> {
     /// Checks that the target has nothing but the copy of these topics, and tells where to
     /// continue. With [`Access::Write`] it creates what is missing; without, missing partitions
     /// have no position.
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &mut self,
         topics: &[Topic],
         job: &MirrorJob,
@@ -62,7 +62,7 @@ impl<'a> Target<'a> {
     }
 
     /// Appends pieces. They may be stored only by the next call.
-    pub async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
+    pub(crate) async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
         match self {
             Target::Cluster(writer) => writer.write(pieces).await,
             Target::Append(appender, job) => appender.write(pieces, job).await,
@@ -71,7 +71,7 @@ impl<'a> Target<'a> {
     }
 
     /// Stores all pieces.
-    pub async fn flush(&mut self) -> Result<(), MirrorError> {
+    pub(crate) async fn flush(&mut self) -> Result<(), MirrorError> {
         match self {
             Target::Cluster(writer) => writer.write(Vec::new()).await,
             Target::Append(..) => Ok(()),
@@ -80,7 +80,7 @@ impl<'a> Target<'a> {
     }
 
     /// The target's offset of the first copied record at or behind `offset` of the source.
-    pub fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
+    pub(crate) fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
         match self {
             Target::Cluster(writer) => writer.translate(partition, offset),
             Target::Append(..) => None,
@@ -89,7 +89,7 @@ impl<'a> Target<'a> {
     }
 
     /// A folder has none.
-    pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
+    pub(crate) fn limits(&self, topic: &TopicName) -> Option<Limits> {
         match self {
             Target::Cluster(writer) => writer.limits(topic),
             Target::Append(appender, _) => appender.limits(topic),
@@ -98,7 +98,7 @@ impl<'a> Target<'a> {
     }
 
     /// The source's offset at which the copy began, if the target still knows it.
-    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+    pub(crate) fn origin(&self, partition: &Partition) -> Option<i64> {
         match self {
             Target::Cluster(writer) => writer.origin(partition),
             Target::Append(appender, _) => appender.origin(partition),
@@ -107,7 +107,7 @@ impl<'a> Target<'a> {
     }
 
     /// Whether an offset that the target has for this group began as a copy.
-    pub fn has_copied(&self, group: &str, partition: &Partition) -> bool {
+    pub(crate) fn has_copied(&self, group: &str, partition: &Partition) -> bool {
         match self {
             Target::Cluster(writer) => writer.has_committed(group, partition),
             Target::Append(..) => false,
@@ -116,7 +116,7 @@ impl<'a> Target<'a> {
     }
 
     /// The source's groups with the offsets of the target.
-    pub fn translate_groups(&self, mut groups: Groups) -> Groups {
+    pub(crate) fn translate_groups(&self, mut groups: Groups) -> Groups {
         groups.retain(|_, Group { offsets, .. }| {
             offsets.retain(|partition, committed| {
                 // Epochs count the leaders of one cluster.
@@ -132,7 +132,7 @@ impl<'a> Target<'a> {
 
     /// Stores translated offsets, after [`Self::flush`]. Returns the groups that cannot be changed,
     /// each with the cause.
-    pub async fn store_groups(
+    pub(crate) async fn store_groups(
         &mut self,
         groups: &Groups,
         topics: &[Topic],

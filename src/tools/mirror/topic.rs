@@ -10,11 +10,11 @@ use klog_record::Batch;
 pub type Partition = (TopicName, i32);
 
 /// The bytes of one read from the source. A few such rounds are in memory at a time.
-pub const ROUND_BYTES: usize = 4 << 20;
+pub(crate) const ROUND_BYTES: usize = 4 << 20;
 
 /// The configs that decide which records a topic accepts and keeps. A copy gets their values, wherever
 /// the source has them from.
-pub const CARRIED: [&str; 7] = [
+pub(crate) const CARRIED: [&str; 7] = [
     "cleanup.policy",
     "delete.retention.ms",
     "max.message.bytes",
@@ -25,7 +25,7 @@ pub const CARRIED: [&str; 7] = [
 ];
 
 /// A config of share groups.
-pub const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 /// A topic of the source.
 #[derive(Clone, Debug)]
@@ -80,7 +80,7 @@ impl Topic {
     }
 
     /// Whether `cleanup.policy` has this word. True if the configs are hidden.
-    pub fn has_policy(&self, word: &str) -> bool {
+    pub(crate) fn has_policy(&self, word: &str) -> bool {
         self.configs.is_none() || self.config("cleanup.policy").unwrap_or("delete").contains(word)
     }
 
@@ -116,13 +116,13 @@ impl Group {
 /// By id.
 pub type Groups = BTreeMap<String, Group>;
 
-pub fn has_offset(groups: &Groups, id: &str, partition: &Partition) -> bool {
+pub(crate) fn has_offset(groups: &Groups, id: &str, partition: &Partition) -> bool {
     groups.get(id).is_some_and(|group| group.offsets.contains_key(partition))
 }
 
 /// Consecutive committed batches of a partition, with the offsets of the source.
 #[derive(Debug)]
-pub struct Piece {
+pub(crate) struct Piece {
     pub partition: Partition,
     /// None of them is empty, and none has a record below the offset that was asked for.
     pub batches: Vec<Batch>,
@@ -131,32 +131,35 @@ pub struct Piece {
 }
 
 impl Piece {
-    pub fn records(&self) -> u64 {
+    pub(crate) fn records(&self) -> u64 {
         self.batches.iter().map(|batch| u64::from(batch.header().record_count.unsigned_abs())).sum()
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.batches.iter().map(|batch| batch.size_in_bytes() as u64).sum()
     }
 }
 
-pub fn now_ms() -> i64 {
+pub(crate) fn now_ms() -> i64 {
     std::time::SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis() as i64)
 }
 
 /// `orders-3`, as Kafka names a partition.
-pub fn named((topic, number): &Partition) -> String {
+pub(crate) fn named((topic, number): &Partition) -> String {
     format!("{topic}-{number}")
 }
 
 /// The bytes to read from each of so many partitions.
-pub fn bytes_per_partition(partitions: usize) -> usize {
+pub(crate) fn bytes_per_partition(partitions: usize) -> usize {
     (ROUND_BYTES / partitions.max(1)).max(512 << 10)
 }
 
 /// The positions from another first one in each round, so that the partitions take turns when a
 /// round is too small for all of them.
-pub fn in_turn(positions: &Positions, round: usize) -> impl Iterator<Item = (&Partition, &i64)> {
+pub(crate) fn in_turn(
+    positions: &Positions,
+    round: usize,
+) -> impl Iterator<Item = (&Partition, &i64)> {
     let served = ROUND_BYTES / bytes_per_partition(positions.len());
     // A stride that shares a factor with the number of partitions could skip some for ever.
     let first = (round.wrapping_mul(served) + round / positions.len().max(1))

@@ -7,7 +7,7 @@ use klog_client::Admin;
 use crate::plan::Move;
 
 /// The size of the new replicas so far.
-pub async fn copied_bytes(admin: &Admin, moves: &[&Move]) -> u64 {
+pub(crate) async fn copied_bytes(admin: &Admin, moves: &[&Move]) -> u64 {
     let mut wanted: BTreeMap<i32, BTreeSet<(&str, i32)>> = BTreeMap::new();
     for one in moves {
         let (topic, partition) = &one.partition;

@@ -17,7 +17,7 @@ type Changes = Vec<(ConfigResource, Vec<ConfigChange>)>;
 
 /// Limits the copies of a plan to `rate` bytes per second and broker. Stopped brokers copy nothing, and
 /// cannot be asked.
-pub async fn limit(
+pub(crate) async fn limit(
     admin: &Admin,
     plan: &MovePlan,
     rate: u64,

@@ -21,7 +21,7 @@ pub struct Certificate {
 
 /// The chain at `address` as the listener sends it; empty if the listener has no TLS. The
 /// connection carries no request and no credentials, so it needs no trust.
-pub async fn chain(dialer: &Dialer, address: &str) -> Vec<Certificate> {
+pub(crate) async fn chain(dialer: &Dialer, address: &str) -> Vec<Certificate> {
     let recorder = Arc::new(Recorder::default());
     // A listener that wants the client's certificate fails the handshake after it sent its own.
     handshake(dialer, address, recorder.clone()).await;

@@ -9,7 +9,10 @@ const RULES: &str = "sasl.kerberos.principal.to.local.rules";
 
 /// # Errors
 /// The JAAS login is missing or not valid.
-pub fn kerberos_identity(config: &SecurityConfig, listener: &str) -> Result<Identity, Problem> {
+pub(crate) fn kerberos_identity(
+    config: &SecurityConfig,
+    listener: &str,
+) -> Result<Identity, Problem> {
     let login = listener_login(config, listener, GSSAPI, LoginModule::Kerberos)?;
     let property =
         |key: &str| Some(config.of_mechanism(listener, GSSAPI, key)?.expose().to_owned());

@@ -21,12 +21,12 @@ use std::time::{Duration, Instant};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::accounts::BrokerAccounts;
-pub use self::kerberos::kerberos_identity;
-pub use self::node_tokens::node_tokens;
-pub use self::settings::{
-    Problem, SaslListeners, SaslSettings, jaas_key, listener_login, mechanism, sasl_listeners,
-};
-pub use self::token_logins::TokenLogins;
+pub(crate) use self::kerberos::kerberos_identity;
+pub(crate) use self::node_tokens::node_tokens;
+pub(crate) use self::settings::{Problem, SaslSettings, mechanism};
+pub use self::settings::{SaslListeners, sasl_listeners};
+pub(crate) use self::settings::{jaas_key, listener_login};
+pub(crate) use self::token_logins::TokenLogins;
 
 use super::reply::{Answer, frame};
 use klog_auth::{
@@ -199,7 +199,7 @@ impl Session {
     }
 
     /// Whether the client still has to log in for the first time.
-    pub fn awaits_login(&self) -> bool {
+    pub(crate) fn awaits_login(&self) -> bool {
         self.sasl.is_some() && self.login.is_none()
     }
 

@@ -14,7 +14,7 @@ const SECRET: &str = "sasl.oauthbearer.client.credentials.client.secret";
 ///
 /// # Errors
 /// A key with its problem.
-pub fn node_tokens(
+pub(crate) fn node_tokens(
     config: &SecurityConfig,
     listener: &str,
 ) -> Result<OAuthTokens, (String, String)> {

@@ -79,7 +79,7 @@ pub fn sasl_listeners(config: &BrokerConfig) -> Result<SaslListeners, Vec<Config
 }
 
 /// A key with its problem.
-pub type Problem = (String, String);
+pub(crate) type Problem = (String, String);
 
 fn read(
     config: &BrokerConfig,
@@ -162,7 +162,7 @@ fn read(
 ///
 /// # Errors
 /// A message that names the mechanisms of klog.
-pub fn mechanism(name: &str) -> Result<SaslMechanism, String> {
+pub(crate) fn mechanism(name: &str) -> Result<SaslMechanism, String> {
     let known = SaslMechanism::ALL.into_iter().find(|one| one.name() == name);
     known.ok_or_else(|| {
         let names = SaslMechanism::ALL.map(SaslMechanism::name).join(", ");
@@ -171,7 +171,7 @@ pub fn mechanism(name: &str) -> Result<SaslMechanism, String> {
 }
 
 /// The key of a mechanism's JAAS line.
-pub fn jaas_key(listener: &str, mechanism: &str) -> String {
+pub(crate) fn jaas_key(listener: &str, mechanism: &str) -> String {
     format!("listener.name.{listener}.{mechanism}.").to_lowercase() + JAAS
 }
 
@@ -179,7 +179,7 @@ pub fn jaas_key(listener: &str, mechanism: &str) -> String {
 ///
 /// # Errors
 /// The line or the file is not valid.
-pub fn listener_login(
+pub(crate) fn listener_login(
     config: &SecurityConfig,
     listener: &str,
     mechanism: &str,

@@ -17,7 +17,7 @@ use klog_quota::{QuotaKey, SampledRate, Windows};
 
 /// The decision about a new connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Admission {
+pub(crate) enum Admission {
     Accepted,
     /// The listener accepts no other connection for this time.
     AcceptedBeforePause(Duration),
@@ -27,7 +27,7 @@ pub enum Admission {
 
 /// The new connections of the last windows.
 #[derive(Debug)]
-pub struct ConnectionRates {
+pub(crate) struct ConnectionRates {
     quotas: Arc<ClientQuotas>,
     windows: Windows,
     /// The listener between brokers, if there are others: the broker's limit does not apply to it.
@@ -46,7 +46,7 @@ struct Rates {
 }
 
 impl ConnectionRates {
-    pub fn new(config: &BrokerConfig, quotas: &Arc<ClientQuotas>) -> ConnectionRates {
+    pub(crate) fn new(config: &BrokerConfig, quotas: &Arc<ClientQuotas>) -> ConnectionRates {
         let protected = config.inter_broker_listener.clone();
         let rates = ConnectionRates {
             quotas: quotas.clone(),
@@ -59,7 +59,7 @@ impl ConnectionRates {
     }
 
     /// Takes the limits of a new configuration.
-    pub fn set_limits(&self, config: &BrokerConfig) {
+    pub(crate) fn set_limits(&self, config: &BrokerConfig) {
         let (limit, of_listeners) =
             (config.quotas.connection_rate, &config.quotas.listener_connection_rates);
         let mut rates = self.rates.lock();
@@ -71,7 +71,7 @@ impl ConnectionRates {
     }
 
     /// Counts a new connection.
-    pub fn admit(&self, listener: &ListenerName, address: IpAddr) -> Admission {
+    pub(crate) fn admit(&self, listener: &ListenerName, address: IpAddr) -> Admission {
         self.admit_at(listener, address, steady_ms())
     }
 

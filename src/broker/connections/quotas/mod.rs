@@ -19,9 +19,10 @@ use bytestring::ByteString;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-pub use self::connections::{Admission, ConnectionRates};
+pub(crate) use self::connections::{Admission, ConnectionRates};
 pub use self::request::RequestQuota;
-pub use self::throttle::{Throttle, time_polls};
+pub(crate) use self::throttle::Throttle;
+pub use self::throttle::time_polls;
 
 use klog_base::Counter;
 use klog_config::BrokerConfig;
@@ -122,7 +123,7 @@ impl ClientQuotas {
     }
 
     /// The most new connections per second from an address.
-    pub fn connections_of(&self, address: IpAddr) -> Option<f64> {
+    pub(crate) fn connections_of(&self, address: IpAddr) -> Option<f64> {
         self.limits.load().of_address(address)
     }
 

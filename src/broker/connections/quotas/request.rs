@@ -22,7 +22,7 @@ const BETWEEN_BROKERS_FROM: i16 = 4;
 
 /// The limits of a client, with what has been used of them.
 #[derive(Debug)]
-pub struct ClientLimits {
+pub(crate) struct ClientLimits {
     user: ByteString,
     client_id: ByteString,
     /// The quotas that the limits are from.

@@ -54,7 +54,7 @@ impl Throttle {
     }
 
     /// Counts time that the broker has spent on sending responses.
-    pub fn count_sending(&self, quotas: &ClientQuotas, took: Duration) {
+    pub(crate) fn count_sending(&self, quotas: &ClientQuotas, took: Duration) {
         let client = self.client.lock().clone();
         if let Some(client) = client {
             client.count_work(quotas, took);

@@ -12,13 +12,13 @@ use klog_base::quoted;
 use klog_net::ClientLogLimiter;
 
 /// The target of the audit log's lines.
-pub const AUDIT: &str = "klog::audit";
+pub(crate) const AUDIT: &str = "klog::audit";
 
 const UNUSUAL: &str = "none: a name has unusual characters, or is too long";
 const MAX_WORD_BYTES: usize = 300;
 
 /// The right that a client asked for.
-pub struct Question<'a> {
+pub(crate) struct Question<'a> {
     pub principal: &'a Principal,
     pub address: IpAddr,
     pub api: &'static str,
@@ -28,7 +28,7 @@ pub struct Question<'a> {
 
 /// Why a client may do something, or not.
 #[derive(Debug)]
-pub enum Reason {
+pub(crate) enum Reason {
     SuperUser,
     Acls(Verdict),
     /// The node has not read the ACLs yet.
@@ -47,7 +47,7 @@ impl fmt::Display for Reason {
     }
 }
 
-pub fn log(
+pub(crate) fn log(
     question: &Question<'_>,
     allowed: bool,
     reason: &Reason,
@@ -87,7 +87,7 @@ pub fn log(
 }
 
 /// The command that would allow the request.
-pub fn remedy(question: &Question<'_>, reason: &Reason) -> String {
+pub(crate) fn remedy(question: &Question<'_>, reason: &Reason) -> String {
     let Question { principal, right, name, .. } = question;
     match reason {
         Reason::NotLoaded => "add the principal to super.users".into(),

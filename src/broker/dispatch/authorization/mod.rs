@@ -165,7 +165,7 @@ impl Access {
 
     /// The error for an id that no topic has. A client without a right on any topic gets the same
     /// error for all ids.
-    pub fn unknown_id(&self) -> ErrorCode {
+    pub(crate) fn unknown_id(&self) -> ErrorCode {
         match self.has_grants(ResourceType::Topic) {
             true => ErrorCode::UnknownTopicId,
             false => ErrorCode::TopicAuthorizationFailed,

@@ -11,11 +11,11 @@ use klog_connections::Origin;
 use klog_wire::fetch::{FetchRequest, FetchResponse};
 
 pub const FETCH: Right = Right::new(Operation::Read, ResourceType::Topic);
-pub const REPLICATE: Right = Right::new(Operation::ClusterAction, ResourceType::Cluster);
+pub(crate) const REPLICATE: Right = Right::new(Operation::ClusterAction, ResourceType::Cluster);
 pub const RIGHTS: &[Right] = &[FETCH, REPLICATE];
 
 #[derive(Clone, Debug)]
-pub enum FetchAccess {
+pub(crate) enum FetchAccess {
     All,
     /// A replica that is none of the cluster.
     None,
@@ -23,7 +23,12 @@ pub enum FetchAccess {
 }
 
 impl FetchAccess {
-    pub fn new(node: &Arc<Node>, origin: &Origin, version: i16, is_replica: bool) -> FetchAccess {
+    pub(crate) fn new(
+        node: &Arc<Node>,
+        origin: &Origin,
+        version: i16,
+        is_replica: bool,
+    ) -> FetchAccess {
         match Access::new::<FetchRequest>(node, origin, version) {
             None => FetchAccess::All,
             Some(access) if !is_replica => FetchAccess::Consumer(Box::new(access)),
@@ -33,7 +38,7 @@ impl FetchAccess {
     }
 
     /// The error for an id that no topic has.
-    pub fn unknown_id(&self) -> ErrorCode {
+    pub(crate) fn unknown_id(&self) -> ErrorCode {
         match self {
             FetchAccess::All => ErrorCode::UnknownTopicId,
             FetchAccess::None => FETCH.error(),
@@ -41,7 +46,7 @@ impl FetchAccess {
         }
     }
 
-    pub fn check(&self, topic: &str) -> Result<(), ErrorCode> {
+    pub(crate) fn check(&self, topic: &str) -> Result<(), ErrorCode> {
         let allowed = match self {
             FetchAccess::All => true,
             FetchAccess::None => false,

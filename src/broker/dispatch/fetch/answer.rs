@@ -10,7 +10,7 @@ use klog_partition::{FetchPlan, PlannedPartition, ReportedOffsets, Served};
 use klog_wire::Records;
 use klog_wire::fetch::{FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint};
 
-pub fn answer(
+pub(crate) fn answer(
     node: &Node,
     plan: &FetchPlan,
     fetched: Vec<FetchedPartition>,

@@ -26,7 +26,9 @@ use bytes::Bytes;
 use bytestring::ByteString;
 use tokio::time::Instant;
 
-pub use self::access::{FETCH, REPLICATE, RIGHTS};
+#[cfg(test)]
+pub(crate) use self::access::REPLICATE;
+pub use self::access::{FETCH, RIGHTS};
 
 use self::access::FetchAccess;
 use self::answer::answer;

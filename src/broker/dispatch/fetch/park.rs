@@ -23,7 +23,7 @@ const FEW_PARTITIONS: usize = 16;
 
 /// Waits for data. `sizes` has the bytes of each partition, if they are watched since these were
 /// read.
-pub async fn park(
+pub(crate) async fn park(
     node: Arc<Node>,
     mut plan: FetchPlan,
     mut options: FetchOptions,

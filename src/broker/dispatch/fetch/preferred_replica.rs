@@ -7,7 +7,7 @@ use klog_replica::Leader;
 
 /// Returns the in-sync follower in the consumer's rack that has most records. `None` if the consumer
 /// stays with the leader: its rack is the leader's, or has no replica with the offset.
-pub fn preferred_replica(
+pub(crate) fn preferred_replica(
     node: &Node,
     leader: &Leader,
     (rack, offset): (&str, Offset),

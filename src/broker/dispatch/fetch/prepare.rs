@@ -7,7 +7,7 @@ use klog_log::{Prefetch, SegmentCheck};
 use klog_partition::Partition;
 
 /// Preparation for reading one partition.
-pub enum Preparation {
+pub(crate) enum Preparation {
     /// Check data from before the start.
     Check(Arc<Partition>, Box<SegmentCheck>),
     /// Load data into the page cache.
@@ -16,7 +16,7 @@ pub enum Preparation {
 
 impl Preparation {
     /// The approximate number of bytes that the fetch will then read.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         match self {
             Preparation::Check(_, check) => usize::try_from(check.bytes()).unwrap_or(usize::MAX),
             Preparation::Load(prefetch) => prefetch.bytes(),
@@ -39,7 +39,7 @@ impl Preparation {
 }
 
 /// Prepares several partitions on the blocking pool. Returns whether the fetch can go on.
-pub async fn prepare(node: &Node, todo: Vec<Preparation>) -> bool {
+pub(crate) async fn prepare(node: &Node, todo: Vec<Preparation>) -> bool {
     let has_checks = todo.iter().any(|first| matches!(first, Preparation::Check(..)));
     let _permit = if has_checks { node.check_permits.acquire().await.ok() } else { None };
     let run = move || todo.iter().all(Preparation::run);

@@ -19,7 +19,7 @@ use klog_wire::fetch::{AbortedTransaction, EpochEndOffset, PartitionData};
 const FOLLOWERS_SERVE_FROM: i16 = 11;
 
 /// The data of one partition.
-pub struct PartitionRead {
+pub(crate) struct PartitionRead {
     pub data: PartitionData,
     /// Without ranges of files if the records come from the bucket, and are in `data`.
     pub slice: LogSlice,
@@ -31,13 +31,13 @@ pub struct PartitionRead {
 
 impl PartitionRead {
     /// Data without records.
-    pub fn empty(data: PartitionData) -> PartitionRead {
+    pub(crate) fn empty(data: PartitionData) -> PartitionRead {
         PartitionRead { data, slice: LogSlice::default(), is_throttled: false, is_settled: false }
     }
 }
 
 /// The reason why a partition was not read.
-pub enum NotRead {
+pub(crate) enum NotRead {
     Refused(ErrorCode),
     /// The partition needs this preparation.
     Prepare(Preparation),
@@ -49,7 +49,7 @@ impl From<ErrorCode> for NotRead {
     }
 }
 
-pub fn find(
+pub(crate) fn find(
     node: &Node,
     key: &PartitionKey,
     options: &FetchOptions,
@@ -66,7 +66,7 @@ pub fn find(
     partition_lookup::find(topic.as_ref(), key.partition, options.unknown())
 }
 
-pub fn read(
+pub(crate) fn read(
     node: &Node,
     partition: &Arc<Partition>,
     position: &FetchPosition,

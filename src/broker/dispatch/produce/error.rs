@@ -8,7 +8,7 @@ use klog_wire::produce::{BatchIndexAndErrorMessage, PartitionProduceResponse};
 
 /// The reason why a batch was not appended.
 #[derive(Debug, thiserror::Error)]
-pub enum ProduceError {
+pub(crate) enum ProduceError {
     #[error("{}", .0.name())]
     Code(ErrorCode),
     #[error("{1}")]
@@ -32,7 +32,7 @@ pub enum ProduceError {
 }
 
 impl ProduceError {
-    pub fn code(&self) -> ErrorCode {
+    pub(crate) fn code(&self) -> ErrorCode {
         match self {
             ProduceError::Code(code)
             | ProduceError::Message(code, _)
@@ -47,7 +47,7 @@ impl ProduceError {
 
     /// Whether the response has the log start offset. As in Kafka, it does if the log refused the
     /// records.
-    pub fn has_log_start(&self) -> bool {
+    pub(crate) fn has_log_start(&self) -> bool {
         let others =
             [ErrorCode::MessageTooLarge, ErrorCode::CorruptMessage, ErrorCode::KafkaStorageError];
         matches!(self, ProduceError::Invalid(_) | ProduceError::Append(_))
@@ -55,7 +55,7 @@ impl ProduceError {
     }
 
     /// Builds the response. It names up to `nameable` refused records, and lowers that number.
-    pub fn to_response(&self, index: i32, nameable: &mut usize) -> PartitionProduceResponse {
+    pub(crate) fn to_response(&self, index: i32, nameable: &mut usize) -> PartitionProduceResponse {
         let mut records = match self {
             ProduceError::Invalid(error) => error.records(),
             _ => Vec::new(),

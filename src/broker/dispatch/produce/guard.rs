@@ -10,7 +10,7 @@ use klog_wire::produce::{
 };
 
 pub const PRODUCE: Right = Right::new(Operation::Write, ResourceType::Topic);
-pub const PRODUCE_IN_TRANSACTION: Right =
+pub(crate) const PRODUCE_IN_TRANSACTION: Right =
     Right::new(Operation::Write, ResourceType::TransactionalId);
 pub const RIGHTS: &[Right] = &[PRODUCE, PRODUCE_IN_TRANSACTION];
 

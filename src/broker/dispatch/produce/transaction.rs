@@ -11,15 +11,15 @@ use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 /// The coordinator's answer to adding all of a request's partitions to their transaction, cached for
 /// the last producer in the request. Older clients' partitions are verified one by one.
 #[derive(Debug, Default)]
-pub struct AddedPartitions(Cell<Option<(ProducerIdAndEpoch, Result<(), ErrorCode>)>>);
+pub(crate) struct AddedPartitions(Cell<Option<(ProducerIdAndEpoch, Result<(), ErrorCode>)>>);
 
 impl AddedPartitions {
-    pub fn get(&self, transaction: &InTransaction) -> Option<Result<(), ErrorCode>> {
+    pub(crate) fn get(&self, transaction: &InTransaction) -> Option<Result<(), ErrorCode>> {
         let cached = self.0.get().filter(|(producer, _)| *producer == transaction.producer);
         cached.map(|(_, answer)| answer)
     }
 
-    pub fn set(&self, transaction: &InTransaction, answer: Result<(), ErrorCode>) {
+    pub(crate) fn set(&self, transaction: &InTransaction, answer: Result<(), ErrorCode>) {
         if transaction.version >= TxnVersion::V2 {
             self.0.set(Some((transaction.producer, answer)));
         }
@@ -27,13 +27,13 @@ impl AddedPartitions {
 }
 
 /// The version of the transaction protocol that the producer speaks.
-pub fn transaction_version(version: i16) -> TxnVersion {
+pub(crate) fn transaction_version(version: i16) -> TxnVersion {
     if version >= 12 { TxnVersion::V2 } else { TxnVersion::V0 }
 }
 
 /// The partitions to verify or add: from v12 on all of the request's, so that the coordinator
 /// writes only one record.
-pub fn partitions_to_add(
+pub(crate) fn partitions_to_add(
     transaction: &InTransaction,
     partition: TopicPartition,
     others: impl Iterator<Item = TopicPartition>,
@@ -47,7 +47,7 @@ pub fn partitions_to_add(
 
 /// Translates an error code for a producer of this version. Errors of the coordinator that the
 /// producer would not retry become one that it does.
-pub fn error_for_version(refusal: &TxnRefusal, version: i16) -> ErrorCode {
+pub(crate) fn error_for_version(refusal: &TxnRefusal, version: i16) -> ErrorCode {
     let TxnRefusal::Coordinator(code) = refusal else { return refusal.code() };
     match code {
         ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,

@@ -23,7 +23,7 @@ const COMPRESSION_COST: usize = 16;
 const MAX_DECOMPRESSED_BYTES: usize = 100 << 20;
 
 /// Validates a batch and converts it to the topic's codec. Subtracts the cost from `effort`.
-pub fn validate(
+pub(crate) fn validate(
     batch: Batch,
     config: &TopicConfig,
     now: Millis,
@@ -69,7 +69,7 @@ pub fn validate(
 }
 
 /// Parses the entry's batch. There must be exactly one.
-pub fn one_batch(bytes: Bytes) -> Result<Batch, ProduceError> {
+pub(crate) fn one_batch(bytes: Bytes) -> Result<Batch, ProduceError> {
     if bytes.is_empty() {
         return Err(ProduceError::Message(
             ErrorCode::InvalidRecord,

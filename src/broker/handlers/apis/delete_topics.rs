@@ -26,7 +26,7 @@ use klog_wire::delete_topics::{
 const STRICT_FROM: i16 = 5;
 
 /// Takes the topics out of a request of any version.
-pub fn take_topics(request: &mut DeleteTopicsRequest) -> Vec<DeleteTopicState> {
+pub(crate) fn take_topics(request: &mut DeleteTopicsRequest) -> Vec<DeleteTopicState> {
     let by_name = |name| DeleteTopicState { name: Some(name), ..Default::default() };
     request.topic_names.drain(..).map(by_name).chain(request.topics.drain(..)).collect()
 }

@@ -83,7 +83,10 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
 }
 
 /// The response to a request that names a topic in a way that its version does not have.
-pub fn refuse_malformed(version: i16, request: &MetadataRequest) -> Option<MetadataResponse> {
+pub(crate) fn refuse_malformed(
+    version: i16,
+    request: &MetadataRequest,
+) -> Option<MetadataResponse> {
     let is_bad = |topic: &MetadataRequestTopic| match version {
         ..=11 => topic.name.is_none() || !topic.topic_id.is_zero(),
         _ => topic.name.is_none() && topic.topic_id.is_zero(),

@@ -5,10 +5,10 @@ use klog_config::Entry;
 use crate::joining::Settings;
 
 /// The address that a node advertises by default.
-pub const HOST: &str = "127.0.0.1";
+pub(crate) const HOST: &str = "127.0.0.1";
 /// The host on which such a node listens for clients: 127.0.0.1 and ::1.
-pub const LOOPBACK: &str = "localhost";
-pub const PORT: u16 = 9092;
+pub(crate) const LOOPBACK: &str = "localhost";
+pub(crate) const PORT: u16 = 9092;
 /// From the port for clients to the one for controllers.
 const CONTROLLER_PORTS: u16 = 1000;
 
@@ -27,7 +27,7 @@ pub fn with_default_port(text: &str) -> String {
 
 /// The settings that make a node reachable for others, with the addresses for clients and for
 /// controllers.
-pub fn listeners(clients: &str, controllers: &str) -> Settings {
+pub(crate) fn listeners(clients: &str, controllers: &str) -> Settings {
     vec![
         ("listeners", format!("PLAINTEXT://{clients},CONTROLLER://{controllers}")),
         ("controller.listener.names", "CONTROLLER".into()),
@@ -37,7 +37,7 @@ pub fn listeners(clients: &str, controllers: &str) -> Settings {
 }
 
 /// Like [`listeners`], for a node whose operator has chosen no host for clients.
-pub fn loopback_listeners(port: u16, controllers: &str) -> Settings {
+pub(crate) fn loopback_listeners(port: u16, controllers: &str) -> Settings {
     let mut settings = listeners(&format!("{LOOPBACK}:{port}"), controllers);
     settings.push(("advertised.listeners", format!("PLAINTEXT://{HOST}:{port}")));
     settings

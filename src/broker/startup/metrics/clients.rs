@@ -7,7 +7,7 @@ use klog_dispatch::Node;
 
 const HELP: &str = "Pushed by a client";
 
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let (clients, counts, samples) = node.telemetry.report();
     writer.gauge(
         "klog_telemetry_clients",

@@ -32,7 +32,7 @@ fn led(node: &Node) -> Led {
     sum
 }
 
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     if node.config.topology() == Topology::Standalone {
         return Ok(());
     }

@@ -19,11 +19,11 @@ const MAX_LOOKUPS: usize = 20_000;
 const MAX_LOOKUP_TIME: Duration = Duration::from_secs(2);
 
 /// A group and a topic that it reads.
-pub type GroupTopic = (ByteString, ByteString);
+pub(crate) type GroupTopic = (ByteString, ByteString);
 
 /// The lag of a group in a topic.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Lag {
+pub(crate) struct Lag {
     /// Records, summed over all partitions.
     pub records: u64,
     /// The age in ms of the oldest unread batch in any partition.
@@ -32,7 +32,7 @@ pub struct Lag {
 
 impl Lag {
     /// Adds the lag of another partition, topic or group.
-    pub fn add(&mut self, other: Lag) {
+    pub(crate) fn add(&mut self, other: Lag) {
         self.records += other.records;
         self.ms = self.ms.max(other.ms);
     }
@@ -43,7 +43,7 @@ type BatchTimes = HashMap<(TopicId, i32, Offset), Option<Millis>>;
 
 /// The batch times from the last scrape: a group that has not moved needs no new lookup.
 #[derive(Debug, Default)]
-pub struct LagCache {
+pub(crate) struct LagCache {
     times: BatchTimes,
     /// The index of the group to begin with: the first one that the last scrape did not finish.
     begin: usize,
@@ -51,7 +51,7 @@ pub struct LagCache {
 
 /// Statistics of all groups at one moment.
 #[derive(Debug, Default)]
-pub struct GroupStats {
+pub(crate) struct GroupStats {
     /// The number of groups by state.
     pub states: BTreeMap<&'static str, u64>,
     /// The number of groups by type.
@@ -65,7 +65,7 @@ pub struct GroupStats {
 }
 
 /// Collects the statistics of all groups. Blocking.
-pub fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
+pub(crate) fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
     let mut stats = GroupStats::default();
     let mut lookup = LagLookup {
         now: node.now(),

@@ -12,20 +12,24 @@ const MAX_NAME_BYTES: usize = 255;
 
 /// The group rows of the last scrape, and a cache for their lag.
 #[derive(Debug)]
-pub struct GroupRows {
+pub(crate) struct GroupRows {
     row_limit: RowLimit<GroupTopic>,
     lag_cache: group_lag::LagCache,
 }
 
 impl GroupRows {
     /// Allows this many pairs of a group and a topic to have their own rows.
-    pub fn new(max: usize) -> GroupRows {
+    pub(crate) fn new(max: usize) -> GroupRows {
         GroupRows { row_limit: RowLimit::new(max), lag_cache: group_lag::LagCache::default() }
     }
 }
 
 /// Writes the metrics. Pairs of a group and a topic beyond the limit are summed up in one row.
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node, group_rows: &mut GroupRows) -> Result {
+pub(crate) fn write(
+    writer: &mut MetricsWriter<'_>,
+    node: &Node,
+    group_rows: &mut GroupRows,
+) -> Result {
     let GroupStats { states, types, members, lags, unknown } =
         group_lag::collect(node, &mut group_rows.lag_cache);
     let states = states.iter().map(|(state, count)| ([("state", *state)], *count));

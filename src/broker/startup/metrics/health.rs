@@ -10,7 +10,7 @@ use klog_quorum::QuorumView;
 
 /// The phase of a node's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Phase {
+pub(crate) enum Phase {
     /// Opening and recovering the log directories.
     Starting = 0,
     /// Serving requests.
@@ -30,7 +30,7 @@ impl From<u8> for Phase {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Health {
+pub(crate) struct Health {
     status: &'static str,
     /// The reason why not everything is served.
     reason: Option<String>,
@@ -38,7 +38,7 @@ pub struct Health {
 
 /// The health of a node in this phase. A full disk does not count: reads still work, and the disk
 /// may get room again.
-pub fn of(phase: Phase, node: Option<&Node>) -> Health {
+pub(crate) fn of(phase: Phase, node: Option<&Node>) -> Health {
     let unhealthy = |status, reason: &str| Health { status, reason: Some(reason.to_owned()) };
     match (phase, node) {
         (Phase::Starting, _) => unhealthy("starting", "opening and recovering the log directories"),
@@ -59,7 +59,7 @@ pub fn of(phase: Phase, node: Option<&Node>) -> Health {
 }
 
 /// Whether a healthy node has done its part, so that the next one may stop.
-pub async fn readiness(node: &Node) -> Health {
+pub(crate) async fn readiness(node: &Node) -> Health {
     let reason = match &node.controller {
         Some(controller) => lacks_vote(node, controller.store.describe().await.unwrap_or_default()),
         None if node.cluster.as_ref().is_some_and(|it| !it.hears_controller()) => {
@@ -100,18 +100,18 @@ fn lagging(image: &Image, id: i32) -> Option<String> {
 }
 
 /// The health of a starting node that waits for others.
-pub fn waiting(reason: String) -> Health {
+pub(crate) fn waiting(reason: String) -> Health {
     Health { status: "starting", reason: Some(reason) }
 }
 
 impl Health {
     /// Whether the node serves everything.
-    pub fn is_healthy(&self) -> bool {
+    pub(crate) fn is_healthy(&self) -> bool {
         self.reason.is_none()
     }
 
     /// The page: 200 or 503, with a line of JSON.
-    pub fn page(&self) -> Page {
+    pub(crate) fn page(&self) -> Page {
         let status = if self.is_healthy() { 200 } else { 503 };
         let json = match &self.reason {
             None => serde_json::json!({ "status": self.status }),

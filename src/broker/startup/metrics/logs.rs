@@ -69,7 +69,7 @@ fn collect(node: &Node) -> (Vec<(TopicName, LogTotals)>, Vec<LogTotals>) {
 }
 
 /// Writes the metrics. Topics beyond the limit are summed up in one row.
-pub fn write(
+pub(crate) fn write(
     writer: &mut MetricsWriter<'_>,
     node: &Node,
     row_limit: &mut RowLimit<TopicName>,

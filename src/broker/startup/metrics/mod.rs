@@ -50,7 +50,7 @@ const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=
 
 /// The HTTP server of a node. It starts before the log directories are opened, and stops last.
 #[derive(Debug)]
-pub struct Metrics {
+pub(crate) struct Metrics {
     pages: Arc<Pages>,
     address: SocketAddr,
     task: tokio::task::JoinHandle<()>,
@@ -83,7 +83,7 @@ impl Metrics {
     ///
     /// # Errors
     /// `Metrics` or `MetricsToken`.
-    pub fn start(
+    pub(crate) fn start(
         config: &BrokerConfig,
         os: &Os,
         secured: &[SecuredListener],
@@ -121,25 +121,25 @@ impl Metrics {
     }
 
     /// The server's address.
-    pub fn address(&self) -> SocketAddr {
+    pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 
     /// Notes that the node serves requests.
-    pub fn serving(&self, node: &Arc<Node>) {
+    pub(crate) fn serving(&self, node: &Arc<Node>) {
         let _ = self.pages.node.set(Arc::downgrade(node));
         self.pages.state.store(Phase::Serving as u8, Ordering::Release);
     }
 
     /// Notes that the node is stopping. After this returns, no scrape uses the node.
-    pub async fn stopping(&self) {
+    pub(crate) async fn stopping(&self) {
         self.pages.state.store(Phase::Stopping as u8, Ordering::Release);
         let pages = self.pages.clone();
         let _ = klog_os::blocking(move || drop(pages.scrape_state.lock())).await;
     }
 
     /// Stops the server.
-    pub async fn stop(self) {
+    pub(crate) async fn stop(self) {
         drop(self.stop);
         let _ = self.task.await;
     }

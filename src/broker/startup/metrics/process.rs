@@ -11,7 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 use super::writer::MetricsWriter;
 
 /// Writes the metrics.
-pub fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
     let cpu = clock_gettime(ClockId::ProcessCPUTime);
     writer.counter(
         "process_cpu_seconds",

@@ -5,7 +5,7 @@ use std::fmt::Result;
 use super::writer::MetricsWriter;
 use klog_dispatch::Node;
 
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let Some(tiering) = &node.tiering else { return Ok(()) };
     let led = node.partitions.online().into_iter().filter(|partition| partition.leads());
     let (bytes, segments, pending) = led

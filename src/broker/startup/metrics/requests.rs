@@ -20,7 +20,7 @@ struct ApiTotals {
 }
 
 /// Writes the metrics. An API without requests has no rows.
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let totals: Vec<ApiTotals> = Served::by_brokers(APIS)
         .map(|served| totals(node, served.api.name, served.api.key))
         .filter(|api| api.durations.count() > 0 || api.parked > 0)

@@ -4,25 +4,25 @@ use std::collections::HashSet;
 use std::hash::Hash;
 
 /// The label of the row that sums up all other keys. No topic can have this name.
-pub const OTHERS: &str = "(other)";
+pub(crate) const OTHERS: &str = "(other)";
 
 /// The keys that have a row of their own. A key keeps its row as long as it exists, so that series
 /// do not come and go with their size.
 #[derive(Debug)]
-pub struct RowLimit<K> {
+pub(crate) struct RowLimit<K> {
     max: usize,
     keys: HashSet<K>,
 }
 
 impl<K: Clone + Eq + Hash + Ord> RowLimit<K> {
     /// Allows `max` rows.
-    pub fn new(max: usize) -> RowLimit<K> {
+    pub(crate) fn new(max: usize) -> RowLimit<K> {
         RowLimit { max, keys: HashSet::new() }
     }
 
     /// Updates the rows for the `existing` keys, each with its weight. Free rows go to the heaviest
     /// keys without one.
-    pub fn choose<'a>(&mut self, existing: impl Iterator<Item = (&'a K, u64)>)
+    pub(crate) fn choose<'a>(&mut self, existing: impl Iterator<Item = (&'a K, u64)>)
     where
         K: 'a,
     {
@@ -43,7 +43,7 @@ impl<K: Clone + Eq + Hash + Ord> RowLimit<K> {
     }
 
     /// Whether the key has a row of its own.
-    pub fn has_row(&self, key: &K) -> bool {
+    pub(crate) fn has_row(&self, key: &K) -> bool {
         self.keys.contains(key)
     }
 }

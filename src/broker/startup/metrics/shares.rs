@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use super::writer::MetricsWriter;
 use klog_dispatch::Node;
 
-pub fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
+pub(crate) fn write(writer: &mut MetricsWriter<'_>, node: &Node) -> Result {
     let ((sessions, held), stats) = (node.shares.load(), node.shares.stats());
     writer.gauge(
         "klog_share_sessions",

@@ -28,7 +28,7 @@ pub enum TokenError {
 /// The token that a request for the metrics must have. A file is read again for each request, as
 /// Prometheus does, so that a changed token takes effect on both sides at once.
 #[derive(Debug)]
-pub struct RequiredToken {
+pub(crate) struct RequiredToken {
     file: Option<PathBuf>,
     current: Mutex<Current>,
 }
@@ -53,7 +53,7 @@ impl RequiredToken {
     ///
     /// # Errors
     /// See [`TokenError`].
-    pub fn load(security: &MetricsSecurity) -> Result<Option<RequiredToken>, TokenError> {
+    pub(crate) fn load(security: &MetricsSecurity) -> Result<Option<RequiredToken>, TokenError> {
         let token = match (&security.token_file, &security.token) {
             (Some(path), _) => read(path)?,
             (None, Some(token)) => parse(token.expose(), || "klog.metrics.token".to_owned())?,
@@ -67,7 +67,7 @@ impl RequiredToken {
     ///
     /// # Errors
     /// The client's next step.
-    pub fn check(&self, token: Option<&Secret>) -> Result<(), &'static str> {
+    pub(crate) fn check(&self, token: Option<&Secret>) -> Result<(), &'static str> {
         let Some(token) = token else {
             return Err(
                 "the metrics need a token: send the header `Authorization: Bearer TOKEN`, with the \

@@ -10,20 +10,20 @@ use prometheus_client::metrics::MetricType;
 use klog_base::{BUCKETS_US, Histogram};
 
 /// Writes metric families. Names are complete, except for the `_total` of counters.
-pub struct MetricsWriter<'a>(DescriptorEncoder<'a>);
+pub(crate) struct MetricsWriter<'a>(DescriptorEncoder<'a>);
 
 impl<'a> MetricsWriter<'a> {
-    pub fn new(encoder: DescriptorEncoder<'a>) -> MetricsWriter<'a> {
+    pub(crate) fn new(encoder: DescriptorEncoder<'a>) -> MetricsWriter<'a> {
         MetricsWriter(encoder)
     }
 
     /// Writes a gauge without labels.
-    pub fn gauge(&mut self, name: &str, help: &str, value: impl EncodeGaugeValue) -> Result {
+    pub(crate) fn gauge(&mut self, name: &str, help: &str, value: impl EncodeGaugeValue) -> Result {
         self.0.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(&value)
     }
 
     /// Writes a gauge, one row per set of labels.
-    pub fn gauges<L: EncodeLabelSet, V: EncodeGaugeValue>(
+    pub(crate) fn gauges<L: EncodeLabelSet, V: EncodeGaugeValue>(
         &mut self,
         name: &str,
         help: &str,
@@ -35,14 +35,19 @@ impl<'a> MetricsWriter<'a> {
     }
 
     /// Writes a counter without labels.
-    pub fn counter(&mut self, name: &str, help: &str, value: impl EncodeCounterValue) -> Result {
+    pub(crate) fn counter(
+        &mut self,
+        name: &str,
+        help: &str,
+        value: impl EncodeCounterValue,
+    ) -> Result {
         self.0
             .encode_descriptor(name, help, None, MetricType::Counter)?
             .encode_counter::<NoLabelSet, _, f64>(&value, None)
     }
 
     /// Writes a counter, one row per set of labels.
-    pub fn counters<L: EncodeLabelSet, V: EncodeCounterValue>(
+    pub(crate) fn counters<L: EncodeLabelSet, V: EncodeCounterValue>(
         &mut self,
         name: &str,
         help: &str,
@@ -55,7 +60,7 @@ impl<'a> MetricsWriter<'a> {
     }
 
     /// Writes a histogram of durations, one per row of labels.
-    pub fn histograms<L: EncodeLabelSet>(
+    pub(crate) fn histograms<L: EncodeLabelSet>(
         &mut self,
         name: &str,
         help: &str,

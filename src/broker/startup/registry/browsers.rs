@@ -6,7 +6,7 @@ use klog_http_server::ApiRequest;
 use klog_registry::api::ApiError;
 
 /// A page can make a browser send forms and text to any address, but not JSON.
-pub fn check_content_type(request: &ApiRequest) -> Result<(), ApiError> {
+pub(crate) fn check_content_type(request: &ApiRequest) -> Result<(), ApiError> {
     let is_json = |kind: &str| {
         let kind = kind.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         let subtype = kind.strip_prefix("application/").unwrap_or_default();
@@ -23,7 +23,7 @@ pub fn check_content_type(request: &ApiRequest) -> Result<(), ApiError> {
 
 /// A page can point its own domain at the loopback address (DNS rebinding), and then send anything.
 /// Other clients may use any name for this machine.
-pub fn check_host(request: &ApiRequest) -> Result<(), ApiError> {
+pub(crate) fn check_host(request: &ApiRequest) -> Result<(), ApiError> {
     let is_browser = request.header("origin").is_some()
         || request.header("user-agent").is_some_and(|it| it.starts_with("Mozilla/"));
     let host = request.header("host").and_then(|it| it.split(':').next()).unwrap_or_default();

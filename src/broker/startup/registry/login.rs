@@ -25,7 +25,7 @@ use klog_registry::api::ApiError;
 
 const MAX_VERIFIED: usize = 10_000;
 
-pub struct Logins {
+pub(crate) struct Logins {
     pub tls: Option<Arc<ListenerTls>>,
     accounts: BrokerAccounts,
     /// Digests of right passwords with their stored keys. HTTP repeats the password in each
@@ -36,7 +36,7 @@ pub struct Logins {
 }
 
 impl Logins {
-    pub fn new(node: &Node) -> Logins {
+    pub(crate) fn new(node: &Node) -> Logins {
         let name = node.config.registry_model().map_or("", |listener| &listener.name);
         let secured = node.server.secured_listeners.iter().find(|it| it.name == name);
         Logins {
@@ -48,11 +48,11 @@ impl Logins {
     }
 
     /// Whether the registry has neither TLS nor logins.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.tls.is_none() && self.accounts.sasl.is_none()
     }
 
-    pub async fn principal(
+    pub(crate) async fn principal(
         &self,
         node: &Node,
         request: &ApiRequest,

@@ -26,7 +26,7 @@ use klog_registry::{MAX_RECORD_BYTES, Registry};
 const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 
 /// Listens, so that a taken port stops the start early. A node without a broker has no registry.
-pub fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
+pub(crate) fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
     let is_broker = config.topology() != Topology::ControllerOnly;
     let Some(at) = config.registry_listener.as_ref().filter(|_| is_broker) else { return Ok(None) };
     let sockets = bind_host(&at.host, at.port, config.backlog).map_err(StartError::Registry)?;
@@ -34,7 +34,7 @@ pub fn bind(config: &BrokerConfig) -> Result<Option<Server>, StartError> {
 }
 
 /// The topic that the controller gives more replicas when brokers join.
-pub fn replicas(config: &BrokerConfig) -> Vec<(String, usize)> {
+pub(crate) fn replicas(config: &BrokerConfig) -> Vec<(String, usize)> {
     config
         .registry_listener
         .iter()
@@ -43,7 +43,7 @@ pub fn replicas(config: &BrokerConfig) -> Vec<(String, usize)> {
 }
 
 /// Serves until the broker stops.
-pub fn start(node: &Arc<Node>, server: Server) {
+pub(crate) fn start(node: &Arc<Node>, server: Server) {
     let (registry, logins) = (Registry::new(SchemasTopic(node.clone())), Logins::new(node));
     let service = Arc::new(Service { node: node.clone(), registry, logins });
     if let Ok(address) = server.local_addr() {

@@ -16,13 +16,13 @@ use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffs
 use klog_wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use klog_wire::{Records, Request};
 
-pub const MOST_REPLICAS: usize = 3;
+pub(crate) const MOST_REPLICAS: usize = 3;
 const READ_BYTES: usize = 4 << 20;
 const PRODUCE_TIMEOUT_MS: i32 = 5000;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
-pub struct SchemasTopic(pub Arc<Node>);
+pub(crate) struct SchemasTopic(pub Arc<Node>);
 
 enum Leader {
     Here(Arc<Partition>),

@@ -36,7 +36,7 @@ pub(in crate::group) struct Reconciler {
 }
 
 impl Reconciler {
-    pub fn new(member_id: ByteString) -> Reconciler {
+    pub(crate) fn new(member_id: ByteString) -> Reconciler {
         Reconciler {
             member_id,
             topic_ids: BTreeMap::new(),
@@ -48,7 +48,7 @@ impl Reconciler {
 
     /// Learns a topic's id. The partitions of a recreated topic are lost, not revoked: a commit of
     /// their offsets would skip records of the new topic.
-    pub fn on_topic(&mut self, member: &mut Member, topic: &TopicName, id: TopicId) {
+    pub(crate) fn on_topic(&mut self, member: &mut Member, topic: &TopicName, id: TopicId) {
         if self.topic_ids.insert(topic.clone(), id).is_some_and(|known| known != id) {
             member.lose(&|key| key.topic == *topic);
         }
@@ -56,7 +56,7 @@ impl Reconciler {
 
     /// Applies the assignment, and makes a heartbeat due if the coordinator lacks a change. Returns
     /// false if the assignment has an unknown topic id.
-    pub fn reconcile(
+    pub(crate) fn reconcile(
         &mut self,
         member: &mut Member,
         topics: &BTreeSet<TopicName>,
@@ -98,7 +98,7 @@ impl Reconciler {
     }
 
     /// Starts a heartbeat. Returns the member epoch, and the report unless the coordinator has it.
-    pub fn on_request(
+    pub(crate) fn on_request(
         &mut self,
         member: &mut Member,
         topics: &BTreeSet<TopicName>,
@@ -114,7 +114,7 @@ impl Reconciler {
     }
 
     /// Handles a successful heartbeat.
-    pub fn on_response(
+    pub(crate) fn on_response(
         &mut self,
         member: &mut Member,
         response: ConsumerGroupHeartbeatResponse,
@@ -142,7 +142,12 @@ impl Reconciler {
     }
 
     /// Handles a heartbeat that the coordinator has refused with `code`, or has not answered.
-    pub fn on_error(&mut self, member: &mut Member, code: Option<ErrorCode>, retry_at: Instant) {
+    pub(crate) fn on_error(
+        &mut self,
+        member: &mut Member,
+        code: Option<ErrorCode>,
+        retry_at: Instant,
+    ) {
         use ErrorCode as E;
         self.reported = None;
         // For a join, GROUP_ID_NOT_FOUND means a group of another type.

@@ -26,7 +26,7 @@ struct PathSearch {
 impl AssignmentBuilder<'_> {
     /// Moves partitions until no path leads from a member to one with at least two fewer. With
     /// `only_new`, partitions stay with a member that had them before.
-    pub fn balance(&mut self, only_new: bool) {
+    pub(crate) fn balance(&mut self, only_new: bool) {
         let members = self.loads.len();
         let mut search = PathSearch {
             only_new,

@@ -16,7 +16,7 @@ pub(super) struct AssignmentInput {
 
 impl AssignmentInput {
     /// `topics` yields the subscribers and the partition count of each topic.
-    pub fn new(
+    pub(crate) fn new(
         topics: impl Iterator<Item = (Vec<usize>, usize)>,
         previous_owner: Vec<Option<usize>>,
     ) -> AssignmentInput {
@@ -61,7 +61,10 @@ pub(super) struct AssignmentBuilder<'a> {
 
 impl AssignmentBuilder<'_> {
     /// Starts with each partition at its previous owner.
-    pub fn with_previous_owners(members: usize, input: &AssignmentInput) -> AssignmentBuilder<'_> {
+    pub(crate) fn with_previous_owners(
+        members: usize,
+        input: &AssignmentInput,
+    ) -> AssignmentBuilder<'_> {
         let pools = (0..members).map(|_| BTreeMap::new()).collect();
         let mut builder = AssignmentBuilder { input, pools, loads: vec![0; members] };
         for (partition, owner) in input.previous_owner.iter().enumerate() {
@@ -74,7 +77,7 @@ impl AssignmentBuilder<'_> {
 
     /// Gives each partition without an owner to its subscriber with the fewest partitions. Classes
     /// with few subscribers go first, as they have the least choice.
-    pub fn assign_unowned(&mut self) {
+    pub(crate) fn assign_unowned(&mut self) {
         let mut free = vec![Vec::new(); self.input.subscribers.len()];
         for (partition, class) in self.input.class_of.iter().enumerate() {
             if self.input.previous_owner[partition].is_none() {
@@ -95,7 +98,7 @@ impl AssignmentBuilder<'_> {
         }
     }
 
-    pub fn assign(&mut self, to: usize, partition: usize) {
+    pub(crate) fn assign(&mut self, to: usize, partition: usize) {
         let pool = self.pools[to].entry(self.input.class_of[partition]).or_default();
         if self.input.previous_owner[partition] == Some(to) {
             pool.kept.insert(partition)
@@ -105,7 +108,7 @@ impl AssignmentBuilder<'_> {
         self.loads[to] += 1;
     }
 
-    pub fn move_partition(&mut self, from: usize, partition: usize, to: usize) {
+    pub(crate) fn move_partition(&mut self, from: usize, partition: usize, to: usize) {
         let class = self.input.class_of[partition];
         let Some(pool) = self.pools[from].get_mut(&class) else { return };
         if !pool.new.remove(&partition) && !pool.kept.remove(&partition) {
@@ -119,7 +122,7 @@ impl AssignmentBuilder<'_> {
     }
 
     /// Prefers a partition that is new to its present owner: moving it on costs nothing.
-    pub fn apply(&mut self, step: Move) {
+    pub(crate) fn apply(&mut self, step: Move) {
         let Some(pool) = self.pools[step.from].get(&step.class) else { return };
         let partition = pool.new.last().or_else(|| pool.kept.last()).copied();
         if let Some(partition) = partition {
@@ -128,13 +131,13 @@ impl AssignmentBuilder<'_> {
     }
 
     /// Whether the member has a partition that previously belonged to another member.
-    pub fn holds_others_partitions(&self, at: usize) -> bool {
+    pub(crate) fn holds_others_partitions(&self, at: usize) -> bool {
         let mut new = self.pools[at].values().flat_map(|pool| &pool.new);
         new.any(|partition| self.input.previous_owner[*partition].is_some())
     }
 
     /// All pairs of a member and a partition that it has.
-    pub fn assignments(&self) -> impl Iterator<Item = (usize, usize)> {
+    pub(crate) fn assignments(&self) -> impl Iterator<Item = (usize, usize)> {
         self.pools.iter().enumerate().flat_map(|(at, pools)| {
             let partitions = pools.values().flat_map(|pool| pool.kept.iter().chain(&pool.new));
             partitions.map(move |partition| (at, *partition))

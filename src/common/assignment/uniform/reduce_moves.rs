@@ -51,7 +51,7 @@ struct CycleSearch {
 impl AssignmentBuilder<'_> {
     /// Exchanges partitions until none can return to its previous owner without taking another one
     /// from its own, or making the loads less even.
-    pub fn reduce_moves(&mut self) {
+    pub(crate) fn reduce_moves(&mut self) {
         let mut left = EDGES_AT_MOST;
         while let Some(cycles) = CycleSearch::new(self).run(self, &mut left) {
             cycles.into_iter().for_each(|cycle| self.apply_cycle(&cycle));

@@ -15,7 +15,7 @@ use crate::source::{Fetched, StoredToken, ask_machine, http_url, time_until, unu
 use klog_base::Secret;
 use klog_oauth::Credential;
 
-pub const KEY_PARTS: [&str; 3] =
+pub(crate) const KEY_PARTS: [&str; 3] =
     ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"];
 /// The settings of profiles whose sessions only Amazon's command line can read.
 const SIGN_ON: [&str; 4] = ["sso_session", "sso_start_url", "login_session", "mfa_serial"];
@@ -23,7 +23,7 @@ const WEB_IDENTITY: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 const MAX_CHAINED_ROLES: usize = 8;
 const NO_KEY: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; klog.machine.role=true uses the role of this machine or container";
 
-pub struct KeyChain<'a> {
+pub(crate) struct KeyChain<'a> {
     pub profiles: AwsProfiles,
     pub sts: Sts<'a>,
     pub may_ask_machine: bool,
@@ -31,7 +31,7 @@ pub struct KeyChain<'a> {
 
 impl KeyChain<'_> {
     /// The key of the first place that is configured, in the order of Amazon's library for Java.
-    pub async fn first(&self) -> Fetched {
+    pub(crate) async fn first(&self) -> Fetched {
         if variable("AWS_ACCESS_KEY_ID").is_some() {
             return of_variables();
         }
@@ -43,7 +43,7 @@ impl KeyChain<'_> {
     }
 
     /// The role of the pod, or else of the container or the instance.
-    pub async fn of_own_role(&self) -> Fetched {
+    pub(crate) async fn of_own_role(&self) -> Fetched {
         let Some(file) = variable(WEB_IDENTITY) else { return self.of_machine().await };
         let lacking = || unusable(WEB_IDENTITY, "AWS_ROLE_ARN is not set");
         let arn = variable("AWS_ROLE_ARN").ok_or_else(lacking)?;
@@ -53,7 +53,7 @@ impl KeyChain<'_> {
     }
 
     /// `depth` counts the profiles whose `source_profile` has led here.
-    pub fn of_profile<'a>(&'a self, name: &'a str, depth: usize) -> BoxFuture<'a, Fetched> {
+    pub(crate) fn of_profile<'a>(&'a self, name: &'a str, depth: usize) -> BoxFuture<'a, Fetched> {
         Box::pin(async move {
             let get = |key: &str| self.profiles.get(name, key);
             let origin = &format!("the AWS profile {name}");
@@ -138,7 +138,7 @@ impl KeyChain<'_> {
 }
 
 /// The selected profile, or `default` if it leads to a key.
-pub fn chosen_profile(profiles: &AwsProfiles) -> Option<String> {
+pub(crate) fn chosen_profile(profiles: &AwsProfiles) -> Option<String> {
     let mut signs = [KEY_PARTS[0], "role_arn", "credential_process"].into_iter().chain(SIGN_ON);
     let has_default = signs.any(|key| profiles.get("default", key).is_some());
     AwsProfiles::selected().or_else(|| has_default.then(|| "default".to_owned()))
@@ -155,14 +155,14 @@ fn of_json(origin: &str, text: &[u8]) -> Fetched {
 }
 
 /// A key that each login reads again, because other programs may replace it.
-pub fn stored([id, secret, token]: [Option<String>; 3]) -> Option<Credential> {
+pub(crate) fn stored([id, secret, token]: [Option<String>; 3]) -> Option<Credential> {
     let session_token = token.filter(|it| !it.is_empty()).map(Secret::new);
     let lifetime = Some(Duration::ZERO);
     Some(Credential { name: id?, secret: Secret::new(secret?), session_token, lifetime })
 }
 
 /// The key in the fields of an answer.
-pub fn issued(origin: &str, field: &dyn Fn(&str) -> Option<String>) -> Fetched {
+pub(crate) fn issued(origin: &str, field: &dyn Fn(&str) -> Option<String>) -> Fetched {
     let token = field("SessionToken").or_else(|| field("Token"));
     let key = stored([field("AccessKeyId"), field("SecretAccessKey"), token]);
     let key =

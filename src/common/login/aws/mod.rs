@@ -1,6 +1,6 @@
 //! Amazon MSK with IAM: each login is a request for `kafka-cluster:Connect`, signed with an access key.
 
-pub mod bucket;
+pub(crate) mod bucket;
 mod keys;
 mod profiles;
 mod roles;
@@ -25,8 +25,9 @@ use profiles::AwsProfiles;
 use roles::{IamRole, Sts};
 use signature::{Signer, query};
 
-pub const HANDLER: &str = "software.amazon.msk.auth.iam.IAMClientCallbackHandler";
-pub const TOKEN_HANDLER: &str = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";
+pub(crate) const HANDLER: &str = "software.amazon.msk.auth.iam.IAMClientCallbackHandler";
+pub(crate) const TOKEN_HANDLER: &str =
+    "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";
 const AGENT: &str = concat!("klog/", env!("CARGO_PKG_VERSION"));
 /// The default of Amazon's library, which policies may name. MSK refuses to renew a login whose
 /// session name has changed.
@@ -37,14 +38,14 @@ const OPTIONS: &str = "awsProfileName awsRoleArn awsRoleSessionName awsRoleExter
     awsAddDefaultProviders awsMaxRetries awsMaxBackOffTimeMs awsDebugCreds";
 
 /// The form in which the broker gets the signed request.
-pub enum Form {
+pub(crate) enum Form {
     /// JSON, for the mechanism AWS_MSK_IAM.
     Message,
     /// A URL, as the token of OAUTHBEARER.
     Token,
 }
 
-pub struct IamLogin {
+pub(crate) struct IamLogin {
     form: Form,
     profile: Option<String>,
     role: Option<IamRole>,
@@ -60,7 +61,7 @@ pub struct IamLogin {
 }
 
 impl IamLogin {
-    pub fn new(properties: &LoginProperties, form: Form) -> Result<IamLogin, LoginFault> {
+    pub(crate) fn new(properties: &LoginProperties, form: Form) -> Result<IamLogin, LoginFault> {
         let names =
             || properties.jaas.into_iter().flat_map(|it| it.options()).map(|(name, _)| name);
         let get = |name| Some(properties.jaas?.option(name)?.expose().to_owned());

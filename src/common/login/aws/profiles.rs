@@ -8,14 +8,14 @@ use klog_os::read_whole_file;
 
 /// Profile, key and value of each line; later ones win.
 #[derive(Default)]
-pub struct AwsProfiles(Vec<[String; 3]>);
+pub(crate) struct AwsProfiles(Vec<[String; 3]>);
 
 impl AwsProfiles {
-    pub async fn read() -> Fetched<AwsProfiles> {
+    pub(crate) async fn read() -> Fetched<AwsProfiles> {
         klog_os::blocking(AwsProfiles::read_now).await.map_err(|it| unavailable("AWS", it))?
     }
 
-    pub fn read_now() -> Fetched<AwsProfiles> {
+    pub(crate) fn read_now() -> Fetched<AwsProfiles> {
         let mut profiles = AwsProfiles::default();
         for (variable, default) in [
             ("AWS_CONFIG_FILE", ".aws/config"),
@@ -29,12 +29,12 @@ impl AwsProfiles {
     }
 
     /// The profile that the environment selects.
-    pub fn selected() -> Option<String> {
+    pub(crate) fn selected() -> Option<String> {
         let set = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         set("AWS_PROFILE").or(set("AWS_DEFAULT_PROFILE"))
     }
 
-    pub fn add_file(&mut self, path: &Path) -> Fetched<()> {
+    pub(crate) fn add_file(&mut self, path: &Path) -> Fetched<()> {
         let bytes =
             read_whole_file(path, MAX_BYTES).map_err(|it| unavailable(path.display(), it))?;
         self.add(&decode_properties(&bytes).map_err(|it| unusable(path.display(), it))?);
@@ -64,7 +64,7 @@ impl AwsProfiles {
         }
     }
 
-    pub fn get(&self, profile: &str, key: &str) -> Option<String> {
+    pub(crate) fn get(&self, profile: &str, key: &str) -> Option<String> {
         let [.., value] = self.0.iter().rfind(|line| line[0] == profile && line[1] == key)?;
         (!value.is_empty()).then(|| value.clone())
     }

@@ -10,13 +10,13 @@ use klog_http_client::{HttpRequest, HttpUrl};
 use klog_net::{Dialer, Tls};
 use klog_oauth::{Credential, TokenEndpoint, xml_text};
 
-pub struct IamRole {
+pub(crate) struct IamRole {
     pub arn: String,
     pub session_name: Option<String>,
     pub external_id: Option<String>,
 }
 
-pub struct Sts<'a> {
+pub(crate) struct Sts<'a> {
     pub region: Option<&'a str>,
     pub uses_fips: bool,
     /// Takes the place of Amazon's URL, unless `AWS_ENDPOINT_URL_STS` does.
@@ -28,7 +28,7 @@ pub struct Sts<'a> {
 }
 
 impl Sts<'_> {
-    pub async fn assume(&self, role: &IamRole, key: &Credential) -> Fetched {
+    pub(crate) async fn assume(&self, role: &IamRole, key: &Credential) -> Fetched {
         let external_id = ("ExternalId", role.external_id.as_deref().unwrap_or_default());
         let mut request = self.request("AssumeRole", role, external_id);
         let (url, region) = self.endpoint()?;
@@ -38,7 +38,7 @@ impl Sts<'_> {
         self.ask(&url, request, key.session_token.as_ref().map_or("", Secret::expose)).await
     }
 
-    pub async fn assume_with_web_identity(&self, role: &IamRole, file: String) -> Fetched {
+    pub(crate) async fn assume_with_web_identity(&self, role: &IamRole, file: String) -> Fetched {
         let token = StoredToken::File(file.into()).read().await?;
         let request =
             self.request("AssumeRoleWithWebIdentity", role, ("WebIdentityToken", token.expose()));

@@ -8,7 +8,7 @@ use klog_oauth::Credential;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 
-pub struct Signer<'a> {
+pub(crate) struct Signer<'a> {
     pub key: &'a Credential,
     pub region: &'a str,
     pub service: &'a str,
@@ -17,7 +17,7 @@ pub struct Signer<'a> {
 
 impl Signer<'_> {
     /// The parameters of the request to connect to `host`, with the signature last.
-    pub fn connect_request(&self, host: &str) -> Vec<(&'static str, String)> {
+    pub(crate) fn connect_request(&self, host: &str) -> Vec<(&'static str, String)> {
         let mut fields = vec![
             ("Action", "kafka-cluster:Connect".to_owned()),
             ("X-Amz-Algorithm", ALGORITHM.to_owned()),
@@ -34,7 +34,7 @@ impl Signer<'_> {
     }
 
     /// The headers that sign a POST, with `authorization` last.
-    pub fn post_headers(
+    pub(crate) fn post_headers(
         &self,
         host: &str,
         content_type: &str,
@@ -75,7 +75,7 @@ impl Signer<'_> {
     }
 }
 
-pub fn query(fields: &[(&str, String)]) -> String {
+pub(crate) fn query(fields: &[(&str, String)]) -> String {
     let pairs =
         fields.iter().map(|(name, value)| format!("{name}={}", percent_encoded(value, "-._~")));
     Vec::from_iter(pairs).join("&")

@@ -15,7 +15,7 @@ const LEAST_LOAD: f32 = 0.002;
 
 /// The loop for a task with the load `own`, which runs on the loop `from`. `loads` then includes
 /// the move.
-pub fn place(loads: &mut [f32], from: Option<usize>, own: f32) -> usize {
+pub(crate) fn place(loads: &mut [f32], from: Option<usize>, own: f32) -> usize {
     let own = own.max(LEAST_LOAD);
     let first_below = |limit| loads.iter().position(|load| load + own <= limit);
     let idlest = (0..loads.len()).min_by(|a, b| loads[*a].total_cmp(&loads[*b])).unwrap_or(0);

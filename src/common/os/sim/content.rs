@@ -29,7 +29,7 @@ pub enum LostPages {
 }
 
 #[derive(Debug, Default)]
-pub struct Content {
+pub(crate) struct Content {
     cache: Vec<u8>,
     durable: Vec<u8>,
     pending: Vec<Pending>,
@@ -40,17 +40,17 @@ pub struct Content {
 }
 
 impl Content {
-    pub fn made_at(time: Millis) -> Content {
+    pub(crate) fn made_at(time: Millis) -> Content {
         Content { modified: time, ..Content::default() }
     }
 
     /// The content as readers see it.
-    pub fn bytes(&self) -> &[u8] {
+    pub(crate) fn bytes(&self) -> &[u8] {
         &self.cache
     }
 
     /// Writes to the page cache.
-    pub fn write(&mut self, at: usize, bytes: &[u8]) {
+    pub(crate) fn write(&mut self, at: usize, bytes: &[u8]) {
         let end = at + bytes.len();
         if self.cache.len() < end {
             self.cache.resize(end, 0);
@@ -60,13 +60,13 @@ impl Content {
     }
 
     /// Truncates or extends the file in the page cache.
-    pub fn set_len(&mut self, length: usize) {
+    pub(crate) fn set_len(&mut self, length: usize) {
         self.cache.resize(length, 0);
         self.pending.push(Pending::SetLen(length));
     }
 
     /// Writes all pending changes to disk.
-    pub fn sync(&mut self) {
+    pub(crate) fn sync(&mut self) {
         if self.stale {
             self.write_dirty_pages();
         } else if !self.pending.is_empty() {
@@ -94,7 +94,7 @@ impl Content {
     }
 
     /// A failed fsync: some pending changes are on disk, and the rest never gets there.
-    pub fn fail_sync(&mut self, rng: &mut Rng, survive_permille: u32, fate: LostPages) {
+    pub(crate) fn fail_sync(&mut self, rng: &mut Rng, survive_permille: u32, fate: LostPages) {
         let length = self.cache.len();
         self.durable = self.torn(rng, survive_permille);
         self.pending.clear();
@@ -111,7 +111,7 @@ impl Content {
     }
 
     /// A power cut.
-    pub fn crash(&mut self, rng: &mut Rng, survive_permille: u32) {
+    pub(crate) fn crash(&mut self, rng: &mut Rng, survive_permille: u32) {
         self.durable = self.torn(rng, survive_permille);
         self.cache.clone_from(&self.durable);
         self.pending.clear();

@@ -45,7 +45,7 @@ pub(super) struct Cut {
 }
 
 impl Cut {
-    pub fn draw(rng: &mut Rng) -> Cut {
+    pub(crate) fn draw(rng: &mut Rng) -> Cut {
         Cut {
             survive_permille: rng.pick(&[0, 100, 500, 900, 1000]),
             order: rng.pick(&[NameOrder::Journal, NameOrder::Any]),

@@ -9,19 +9,19 @@ use super::content::{Content, LostPages};
 use super::rng::Rng;
 
 /// An inode number.
-pub type Id = u64;
+pub(crate) type Id = u64;
 
 const ROOT: Id = 0;
 
 #[derive(Debug)]
-pub enum Node {
+pub(crate) enum Node {
     File(Content),
     Folder(Folder),
 }
 
 /// The names in a folder.
 #[derive(Debug, Default)]
-pub struct Folder {
+pub(crate) struct Folder {
     /// As readers see them.
     pub names: BTreeMap<String, Id>,
     durable: BTreeMap<String, Id>,
@@ -47,21 +47,21 @@ pub enum NameOrder {
 }
 
 #[derive(Debug)]
-pub struct Tree {
+pub(crate) struct Tree {
     nodes: BTreeMap<Id, Node>,
     next: Id,
     changes: Vec<Change>,
 }
 
 impl Tree {
-    pub fn new() -> Tree {
+    pub(crate) fn new() -> Tree {
         let root = Node::Folder(Folder::default());
         Tree { nodes: BTreeMap::from([(ROOT, root)]), next: ROOT + 1, changes: Vec::new() }
     }
 
     /// # Errors
     /// `NotFound`; `NotADirectory` if a file is on the way.
-    pub fn find(&self, path: &Path) -> io::Result<Id> {
+    pub(crate) fn find(&self, path: &Path) -> io::Result<Id> {
         let mut at = ROOT;
         for part in path.components() {
             if let Component::Normal(name) = part {
@@ -77,7 +77,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::find`].
-    pub fn find_parent(&self, path: &Path) -> io::Result<(Id, String)> {
+    pub(crate) fn find_parent(&self, path: &Path) -> io::Result<(Id, String)> {
         let parent = self.find(path.parent().unwrap_or(Path::new("/")))?;
         self.folder(parent)?;
         let name = path.file_name().and_then(|name| name.to_str());
@@ -86,7 +86,7 @@ impl Tree {
 
     /// # Errors
     /// `NotADirectory`
-    pub fn folder(&self, id: Id) -> io::Result<&Folder> {
+    pub(crate) fn folder(&self, id: Id) -> io::Result<&Folder> {
         match self.nodes.get(&id) {
             Some(Node::Folder(folder)) => Ok(folder),
             _ => Err(io::ErrorKind::NotADirectory.into()),
@@ -95,19 +95,19 @@ impl Tree {
 
     /// # Errors
     /// `IsADirectory`
-    pub fn file(&mut self, id: Id) -> io::Result<&mut Content> {
+    pub(crate) fn file(&mut self, id: Id) -> io::Result<&mut Content> {
         match self.nodes.get_mut(&id) {
             Some(Node::File(content)) => Ok(content),
             _ => Err(io::ErrorKind::IsADirectory.into()),
         }
     }
 
-    pub fn is_folder(&self, id: Id) -> bool {
+    pub(crate) fn is_folder(&self, id: Id) -> bool {
         self.folder(id).is_ok()
     }
 
     /// The total size of all files, as readers see them.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.nodes
             .values()
             .map(|node| match node {
@@ -118,7 +118,7 @@ impl Tree {
     }
 
     /// All files that have a name, by path.
-    pub fn files(&self) -> BTreeMap<String, Vec<u8>> {
+    pub(crate) fn files(&self) -> BTreeMap<String, Vec<u8>> {
         let mut out = BTreeMap::new();
         let mut left = vec![(ROOT, String::new())];
         while let Some((id, path)) = left.pop() {
@@ -133,7 +133,7 @@ impl Tree {
 
     /// # Errors
     /// As [`Tree::find`].
-    pub fn create(&mut self, path: &Path, node: Node) -> io::Result<Id> {
+    pub(crate) fn create(&mut self, path: &Path, node: Node) -> io::Result<Id> {
         let at = self.find_parent(path)?;
         let id = self.next;
         self.next += 1;
@@ -146,7 +146,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::find`].
-    pub fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+    pub(crate) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         let id = self.find(from)?;
         let (from, to) = (self.find_parent(from)?, self.find_parent(to)?);
         self.change(Change { id, from: Some(from), to: Some(to), instead: None });
@@ -157,7 +157,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::find`].
-    pub fn exchange(&mut self, one: &Path, other: &Path) -> io::Result<()> {
+    pub(crate) fn exchange(&mut self, one: &Path, other: &Path) -> io::Result<()> {
         let (id, instead) = (self.find(one)?, Some(self.find(other)?));
         let (from, to) = (self.find_parent(one)?, self.find_parent(other)?);
         self.change(Change { id, from: Some(from), to: Some(to), instead });
@@ -168,7 +168,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::find`]; `AlreadyExists`.
-    pub fn link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+    pub(crate) fn link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         let id = self.find(from)?;
         self.file(id)?;
         if self.find(to).is_ok() {
@@ -183,7 +183,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::find`].
-    pub fn remove(&mut self, path: &Path) -> io::Result<()> {
+    pub(crate) fn remove(&mut self, path: &Path) -> io::Result<()> {
         let id = self.find(path)?;
         let names: Vec<String> = match self.folder(id) {
             Ok(folder) => folder.names.keys().cloned().collect(),
@@ -221,7 +221,7 @@ impl Tree {
     }
 
     /// Makes the names in a folder durable.
-    pub fn sync_folder(&mut self, id: Id) {
+    pub(crate) fn sync_folder(&mut self, id: Id) {
         let touches = |change: &Change| {
             [&change.from, &change.to].into_iter().flatten().any(|(folder, _)| *folder == id)
         };
@@ -232,14 +232,14 @@ impl Tree {
     }
 
     /// Makes all files and names durable.
-    pub fn sync(&mut self) {
+    pub(crate) fn sync(&mut self) {
         let changes = std::mem::take(&mut self.changes);
         changes.iter().for_each(|change| self.apply(change, |folder| &mut folder.durable));
         self.contents().for_each(Content::sync);
     }
 
     /// A failed sync of everything: a part of each file is on disk, and no names.
-    pub fn fail_sync(&mut self, rng: &mut Rng, survive_permille: u32, fate: LostPages) {
+    pub(crate) fn fail_sync(&mut self, rng: &mut Rng, survive_permille: u32, fate: LostPages) {
         self.contents().for_each(|content| content.fail_sync(rng, survive_permille, fate));
     }
 
@@ -251,7 +251,7 @@ impl Tree {
     }
 
     /// A power cut: some changes of names are on disk, and a part of each file's content.
-    pub fn crash(&mut self, rng: &mut Rng, order: NameOrder, survive_permille: u32) {
+    pub(crate) fn crash(&mut self, rng: &mut Rng, order: NameOrder, survive_permille: u32) {
         let changes = std::mem::take(&mut self.changes);
         let first = match rng.below(3) {
             0 => 0,

@@ -14,7 +14,7 @@ fn bytes(bytes: &Bytes) -> Bytes {
     Bytes::copy_from_slice(bytes)
 }
 
-pub fn heartbeat(heartbeat: Heartbeat) -> Heartbeat {
+pub(crate) fn heartbeat(heartbeat: Heartbeat) -> Heartbeat {
     Heartbeat {
         member_id: text(&heartbeat.member_id),
         instance_id: heartbeat.instance_id.as_ref().map(text),
@@ -27,7 +27,7 @@ pub fn heartbeat(heartbeat: Heartbeat) -> Heartbeat {
     }
 }
 
-pub fn share_heartbeat(heartbeat: ShareHeartbeat) -> ShareHeartbeat {
+pub(crate) fn share_heartbeat(heartbeat: ShareHeartbeat) -> ShareHeartbeat {
     ShareHeartbeat {
         member_id: text(&heartbeat.member_id),
         rack: heartbeat.rack.as_ref().map(text),
@@ -37,7 +37,7 @@ pub fn share_heartbeat(heartbeat: ShareHeartbeat) -> ShareHeartbeat {
     }
 }
 
-pub fn join(join: JoinGroup) -> JoinGroup {
+pub(crate) fn join(join: JoinGroup) -> JoinGroup {
     let protocols = join.protocols.iter();
     JoinGroup {
         member_id: text(&join.member_id),
@@ -49,7 +49,7 @@ pub fn join(join: JoinGroup) -> JoinGroup {
     }
 }
 
-pub fn sync(sync: SyncGroup) -> SyncGroup {
+pub(crate) fn sync(sync: SyncGroup) -> SyncGroup {
     let assignments = sync.assignments.iter();
     let assignments = assignments.map(|(id, assignment)| (text(id), bytes(assignment))).collect();
     SyncGroup { assignments, ..sync }

@@ -12,10 +12,10 @@ use klog_image::Image;
 
 /// Numbers the metadata images: the last one seen, and its number.
 #[derive(Debug, Default)]
-pub struct ImageVersions(Mutex<(Arc<Image>, i64)>);
+pub(crate) struct ImageVersions(Mutex<(Arc<Image>, i64)>);
 
 /// Whether a client may describe a topic.
-pub type TopicFilter<'a> = &'a dyn Fn(&str) -> bool;
+pub(crate) type TopicFilter<'a> = &'a dyn Fn(&str) -> bool;
 
 /// The topics of one metadata image.
 pub struct ImageTopics<'a> {
@@ -36,7 +36,7 @@ impl GroupCoordinator {
     }
 
     /// The same. Regular expressions match only the topics that the client may describe.
-    pub fn topics_for<'a>(&self, is_seen: TopicFilter<'a>) -> ImageTopics<'a> {
+    pub(crate) fn topics_for<'a>(&self, is_seen: TopicFilter<'a>) -> ImageTopics<'a> {
         ImageTopics { is_seen, ..self.topics() }
     }
 }

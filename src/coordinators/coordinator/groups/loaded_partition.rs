@@ -29,7 +29,7 @@ pub(super) struct LoadedPartition {
 
 impl LoadedPartition {
     /// Begins without records.
-    pub fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
+    pub(crate) fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
         LoadedPartition {
             leadership,
             partitioner,
@@ -47,7 +47,7 @@ impl LoadedPartition {
     ///
     /// # Errors
     /// The batch or a record is damaged or of an unknown format.
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         batch: &Batch,
         settings: &ConsumerGroupSettings,

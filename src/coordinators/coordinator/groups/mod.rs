@@ -145,7 +145,7 @@ impl GroupCoordinator {
     }
 
     /// Whether the groups of a partition of `__consumer_offsets` are not loaded yet.
-    pub fn is_loading_partition(&self, partition: i32) -> bool {
+    pub(crate) fn is_loading_partition(&self, partition: i32) -> bool {
         matches!(self.partitions.at(partition), Err(ErrorCode::CoordinatorLoadInProgress))
     }
 

@@ -189,7 +189,7 @@ impl GroupCoordinator {
     /// # Errors
     /// COORDINATOR_LOAD_IN_PROGRESS: the load may have begun before the marker was appended. The
     /// marker has to be repeated.
-    pub fn end_pending_offsets(
+    pub(crate) fn end_pending_offsets(
         &self,
         index: i32,
         producer_id: i64,

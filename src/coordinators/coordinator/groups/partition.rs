@@ -17,7 +17,7 @@ use klog_group::{
 use klog_os::event_loops::LoopMutex;
 
 /// A group, shared by requests and the timer.
-pub type SharedGroup = Arc<LoopMutex<CoordinatedGroup>>;
+pub(crate) type SharedGroup = Arc<LoopMutex<CoordinatedGroup>>;
 
 /// A group with its offsets and its waiting requests.
 pub struct CoordinatedGroup {
@@ -75,7 +75,7 @@ impl CoordinatedGroup {
 }
 
 /// Sends a reply, and what its answer has to wait for.
-pub type ReplySender<T> = oneshot::Sender<(T, Durable)>;
+pub(crate) type ReplySender<T> = oneshot::Sender<(T, Durable)>;
 
 /// A reply that follows once the group has decided.
 pub struct PendingReply<T>(pub oneshot::Receiver<(T, Durable)>);
@@ -94,7 +94,7 @@ impl<T> PendingReply<T> {
 }
 
 /// The state of one partition of `__consumer_offsets`. Dropping it answers all parked requests.
-pub struct GroupPartition {
+pub(crate) struct GroupPartition {
     pub leadership: Leadership,
     by_id: RwLock<HashMap<ByteString, SharedGroup>>,
     /// The groups with offsets in open transactions, by producer id. Older versions of klog also
@@ -103,19 +103,19 @@ pub struct GroupPartition {
 }
 
 impl GroupPartition {
-    pub fn new(leadership: Leadership, pending: HashMap<i64, HashSet<ByteString>>) -> Self {
+    pub(crate) fn new(leadership: Leadership, pending: HashMap<i64, HashSet<ByteString>>) -> Self {
         GroupPartition { leadership, by_id: RwLock::default(), pending: Mutex::new(pending) }
     }
 
-    pub fn find(&self, id: &ByteString) -> Option<SharedGroup> {
+    pub(crate) fn find(&self, id: &ByteString) -> Option<SharedGroup> {
         self.by_id.read().get(id).cloned()
     }
 
-    pub fn all(&self) -> Vec<SharedGroup> {
+    pub(crate) fn all(&self) -> Vec<SharedGroup> {
         self.by_id.read().values().cloned().collect()
     }
 
-    pub fn find_or_create(
+    pub(crate) fn find_or_create(
         &self,
         id: &ByteString,
         settings: ClassicGroupSettings,
@@ -133,7 +133,7 @@ impl GroupPartition {
     }
 
     /// Adds a loaded group.
-    pub fn insert(&self, coordinated: CoordinatedGroup) -> SharedGroup {
+    pub(crate) fn insert(&self, coordinated: CoordinatedGroup) -> SharedGroup {
         let id = coordinated.group.id().clone();
         let shared = Arc::new(LoopMutex::new(coordinated));
         self.by_id.write().insert(id, shared.clone());
@@ -142,13 +142,13 @@ impl GroupPartition {
 
     /// Removes a deleted group. The caller does not hold the group's lock:
     /// [`GroupPartition::remove_if_unused`] takes the two locks in the opposite order.
-    pub fn remove(&self, id: &ByteString) {
+    pub(crate) fn remove(&self, id: &ByteString) {
         self.by_id.write().remove(id);
     }
 
     /// Removes a group that was created for a request and has neither members, nor offsets, nor
     /// records.
-    pub fn remove_if_unused(&self, id: &ByteString, found: &SharedGroup, now: Now) {
+    pub(crate) fn remove_if_unused(&self, id: &ByteString, found: &SharedGroup, now: Now) {
         let mut by_id = self.by_id.write();
         let mut coordinated = found.lock();
         let is_unused =
@@ -160,12 +160,12 @@ impl GroupPartition {
     }
 
     /// Notes that a transaction has offsets of a group.
-    pub fn add_pending(&self, producer_id: i64, id: &ByteString) {
+    pub(crate) fn add_pending(&self, producer_id: i64, id: &ByteString) {
         self.pending.lock().entry(producer_id).or_default().insert(id.clone());
     }
 
     /// Forgets that a transaction has offsets of a group.
-    pub fn remove_pending(&self, producer_id: i64, id: &ByteString) {
+    pub(crate) fn remove_pending(&self, producer_id: i64, id: &ByteString) {
         let mut pending = self.pending.lock();
         if let Some(groups) = pending.get_mut(&producer_id) {
             groups.remove(id);

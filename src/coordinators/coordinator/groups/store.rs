@@ -13,7 +13,7 @@ use klog_replica::AppendError;
 use klog_txn::TxnVersion;
 
 /// The position of appended records.
-pub struct AppendedRecords {
+pub(crate) struct AppendedRecords {
     /// The offset of the first record; −1 if there was none.
     pub at: i64,
     /// To wait for before an answer that depends on the records.

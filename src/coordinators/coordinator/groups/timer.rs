@@ -19,13 +19,13 @@ const CATCH_UP: Duration = Duration::from_millis(200);
 
 /// The next deadline of each group, in ms of the steady clock.
 #[derive(Debug, Default)]
-pub struct Timer {
+pub(crate) struct Timer {
     deadlines: Mutex<BinaryHeap<Reverse<(i64, ByteString)>>>,
     earlier: Notify,
 }
 
 impl Timer {
-    pub fn arm(&self, at: i64, group: ByteString) {
+    pub(crate) fn arm(&self, at: i64, group: ByteString) {
         let mut deadlines = self.deadlines.lock();
         let is_first = deadlines.peek().is_none_or(|Reverse((next, _))| at < *next);
         deadlines.push(Reverse((at, group)));

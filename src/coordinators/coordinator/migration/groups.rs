@@ -13,7 +13,7 @@ use klog_group::{CoordinatorRecord, RecordError};
 use klog_record::{Batch, records};
 use klog_txn::TxnState;
 
-pub fn copy_misplaced(
+pub(crate) fn copy_misplaced(
     topic: &SurveyedTopic<'_>,
     transactions: &mut Transactions<'_>,
 ) -> Result<(), MoveError> {

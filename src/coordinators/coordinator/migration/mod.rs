@@ -25,7 +25,7 @@ const IDS_PER_LOG_LINE: usize = 4;
 
 /// Moves ids among these partitions, which no coordinator serves meanwhile. Returns the partitions
 /// of both topics that lack ids because the move failed. Blocking.
-pub fn migrate(
+pub(crate) fn migrate(
     storage: &Storage,
     offsets: &[Leadership],
     transactions: &[Leadership],

@@ -26,14 +26,14 @@ use klog_wire::EncodeError;
 /// The header of records that a move wrote; only that of a copy has a value. Kafka ignores headers
 /// in these topics.
 const MOVED: &[u8] = b"klog.moved";
-pub const RECORDS_PER_BATCH: usize = 1_000;
+pub(crate) const RECORDS_PER_BATCH: usize = 1_000;
 
 /// A record to write: key, value, and time in ms.
-pub type MovedRecord = (Bytes, Option<Bytes>, i64);
+pub(crate) type MovedRecord = (Bytes, Option<Bytes>, i64);
 
 /// The reason why a move failed.
 #[derive(Debug, thiserror::Error)]
-pub enum MoveError {
+pub(crate) enum MoveError {
     #[error(transparent)]
     Groups(#[from] LoadError<group::RecordError>),
     #[error(transparent)]
@@ -53,7 +53,7 @@ pub enum MoveError {
 }
 
 #[derive(Clone, Copy)]
-pub enum Purpose<'a> {
+pub(crate) enum Purpose<'a> {
     Copy,
     /// The copies take effect with this open transaction.
     CopyIn(&'a Transaction),
@@ -66,7 +66,7 @@ fn is_moved(record: &Record) -> bool {
 }
 
 /// Whether this tombstone removes a record that has moved, and so deletes no group or offset.
-pub fn is_removal(record: &Record) -> bool {
+pub(crate) fn is_removal(record: &Record) -> bool {
     record.value.is_none() && record.headers.iter().any(|it| it.key == MOVED && it.value.is_none())
 }
 
@@ -77,7 +77,7 @@ fn id_in(key: &[u8]) -> Option<&str> {
 }
 
 /// A partition, with the ids of its misplaced records by key.
-pub struct SurveyedPartition<'a> {
+pub(crate) struct SurveyedPartition<'a> {
     pub leadership: &'a Leadership,
     keys: HashMap<Bytes, ByteString>,
     /// Records of open transactions, by producer id.
@@ -85,12 +85,12 @@ pub struct SurveyedPartition<'a> {
 }
 
 impl SurveyedPartition<'_> {
-    pub fn misplaced_ids(&self) -> impl Iterator<Item = &ByteString> {
+    pub(crate) fn misplaced_ids(&self) -> impl Iterator<Item = &ByteString> {
         self.keys.values().chain(self.pending.values().flat_map(HashMap::values))
     }
 }
 
-pub struct SurveyedTopic<'a> {
+pub(crate) struct SurveyedTopic<'a> {
     pub storage: &'a Storage,
     pub kind: CoordinatorTopic,
     partitioner: Option<IdPartitioner>,
@@ -102,7 +102,7 @@ pub struct SurveyedTopic<'a> {
 impl<'a> SurveyedTopic<'a> {
     /// Reads only the ids of records that are in place. A partition that cannot be read is left
     /// out; its coordinator reports the cause.
-    pub fn read(
+    pub(crate) fn read(
         storage: &'a Storage,
         kind: CoordinatorTopic,
         led: &'a [Leadership],
@@ -174,18 +174,18 @@ impl<'a> SurveyedTopic<'a> {
     }
 
     /// The partition to which an id belongs, if it is among those of the move.
-    pub fn right_index(&self, id: &str) -> Option<i32> {
+    pub(crate) fn right_index(&self, id: &str) -> Option<i32> {
         Some(self.partitioner?.partition_for(id)).filter(|it| self.partitions.contains_key(it))
     }
 
     /// The misplaced ids that can move.
-    pub fn misplaced_ids(&self) -> BTreeSet<&ByteString> {
+    pub(crate) fn misplaced_ids(&self) -> BTreeSet<&ByteString> {
         let all = self.partitions.values().flat_map(SurveyedPartition::misplaced_ids);
         all.filter(|id| self.right_index(id).is_some()).collect()
     }
 
     /// Appends records in one batch.
-    pub fn append(
+    pub(crate) fn append(
         &self,
         index: i32,
         records: &[MovedRecord],
@@ -222,13 +222,13 @@ impl<'a> SurveyedTopic<'a> {
         Ok(())
     }
 
-    pub fn flush(&self, index: i32) -> Result<(), MoveError> {
+    pub(crate) fn flush(&self, index: i32) -> Result<(), MoveError> {
         Ok(self.partitions[&index].leadership.partition.flush_now()?)
     }
 
     /// Removes the misplaced records that have moved, and returns their ids. The records of open
     /// transactions stay for a later start.
-    pub fn remove_misplaced(&self) -> Result<BTreeSet<&ByteString>, MoveError> {
+    pub(crate) fn remove_misplaced(&self) -> Result<BTreeSet<&ByteString>, MoveError> {
         let (mut removed, now) = (BTreeSet::new(), self.storage.now().0);
         for (index, partition) in &self.partitions {
             let mut keys = BTreeSet::new();

@@ -12,18 +12,18 @@ use klog_record::records;
 use klog_txn::{RecordError, Transaction, decode, encode};
 
 /// The states of transactional ids in their right partitions.
-pub struct Transactions<'a> {
+pub(crate) struct Transactions<'a> {
     topic: &'a SurveyedTopic<'a>,
     by_id: BTreeMap<ByteString, Transaction>,
 }
 
 impl<'a> Transactions<'a> {
-    pub fn new(topic: &'a SurveyedTopic<'a>) -> Transactions<'a> {
+    pub(crate) fn new(topic: &'a SurveyedTopic<'a>) -> Transactions<'a> {
         Transactions { topic, by_id: BTreeMap::new() }
     }
 
     /// An open transaction that the newest state does not know is an orphan for the coordinator.
-    pub fn copy_misplaced(&mut self) -> Result<(), MoveError> {
+    pub(crate) fn copy_misplaced(&mut self) -> Result<(), MoveError> {
         let mut misplaced = Vec::new();
         for &index in self.topic.partitions.keys() {
             for (id, state) in self.read(index)? {
@@ -43,12 +43,12 @@ impl<'a> Transactions<'a> {
     }
 
     /// The id and the state of a producer.
-    pub fn of(&self, producer_id: i64) -> Option<(&ByteString, &Transaction)> {
+    pub(crate) fn of(&self, producer_id: i64) -> Option<(&ByteString, &Transaction)> {
         self.by_id.iter().find(|(_, state)| state.producer_id == producer_id)
     }
 
     /// Adds a partition to the open transaction of an id, durably.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         id: ByteString,
         state: &Transaction,

@@ -28,7 +28,7 @@ impl RecentLosses {
         }
     }
 
-    pub fn list(&self) -> Vec<(ByteString, TopicName, u64)> {
+    pub(crate) fn list(&self) -> Vec<(ByteString, TopicName, u64)> {
         let (all, now) = (self.0.lock(), steady_ms());
         let recent = all.iter().filter(|(_, (_, at))| now - at < REMEMBERED_MS);
         recent.map(|((group, topic), (lost, _))| (group.clone(), topic.clone(), *lost)).collect()

@@ -55,7 +55,7 @@ pub(super) struct Batches {
 }
 
 impl Found {
-    pub fn read(self) -> Result<Batches, ErrorCode> {
+    pub(crate) fn read(self) -> Result<Batches, ErrorCode> {
         let Found(slice, aborted) = self;
         let parts: Result<Vec<Bytes>, _> = slice.slices.iter().map(|part| part.read()).collect();
         let bytes = match parts.map_err(|_| ErrorCode::KafkaStorageError)?.as_slice() {
@@ -68,7 +68,10 @@ impl Found {
 
 impl Batches {
     /// Batches from the bucket.
-    pub fn of_bucket(found: RemoteBatches, read_committed: bool) -> Result<Batches, ErrorCode> {
+    pub(crate) fn of_bucket(
+        found: RemoteBatches,
+        read_committed: bool,
+    ) -> Result<Batches, ErrorCode> {
         Batches::split(found.records, if read_committed { &found.aborted } else { &[] })
     }
 
@@ -94,7 +97,7 @@ impl Batches {
     }
 
     /// The batches from the first acquired record to the last one.
-    pub fn with(&self, acquired: &[Acquired]) -> Bytes {
+    pub(crate) fn with(&self, acquired: &[Acquired]) -> Bytes {
         let Some((first, last)) = acquired.first().zip(acquired.last()) else {
             return Bytes::new();
         };

@@ -30,7 +30,7 @@ pub(super) struct Stored {
 }
 
 impl Stored {
-    pub fn next_snapshot(&self, state: ShareState, written_at: i64) -> StateRecord {
+    pub(crate) fn next_snapshot(&self, state: ShareState, written_at: i64) -> StateRecord {
         let (epoch, created_at) = (self.snapshot_epoch.wrapping_add(1), self.created_at);
         StateRecord::Snapshot { epoch, state, created_at, written_at }
     }

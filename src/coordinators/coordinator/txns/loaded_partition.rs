@@ -13,7 +13,7 @@ use klog_txn::{RecordError, Transaction, TxnVersion, decode};
 
 /// The recorded outcome of a transaction.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The epoch of the markers.
     pub epoch: i16,
     pub commit: bool,
@@ -35,7 +35,7 @@ pub(super) struct LoadedPartition {
 
 impl LoadedPartition {
     /// Begins without records.
-    pub fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
+    pub(crate) fn new(leadership: Leadership, partitioner: IdPartitioner) -> LoadedPartition {
         LoadedPartition {
             leadership,
             partitioner,
@@ -48,7 +48,7 @@ impl LoadedPartition {
     ///
     /// # Errors
     /// The batch or a record is damaged or of an unknown format.
-    pub fn apply(&mut self, batch: &Batch) -> Result<(), LoadError<RecordError>> {
+    pub(crate) fn apply(&mut self, batch: &Batch) -> Result<(), LoadError<RecordError>> {
         if batch.header().is_control() {
             return Ok(());
         }

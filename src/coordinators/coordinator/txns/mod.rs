@@ -74,7 +74,7 @@ pub struct InTransaction {
 }
 
 /// The cluster's `transaction.version`.
-pub fn txn_version(storage: &Storage) -> TxnVersion {
+pub(crate) fn txn_version(storage: &Storage) -> TxnVersion {
     let level = storage.image().features().get(TRANSACTION_VERSION_FEATURE).copied();
     TxnVersion::from_level(level.unwrap_or(0))
 }

@@ -12,10 +12,10 @@ use klog_os::event_loops::LoopMutex;
 use klog_txn::{ProducerIdAndEpoch, Transaction};
 
 /// A transactional id, shared by requests and background tasks.
-pub type SharedTxn = Arc<LoopMutex<CoordinatedTxn>>;
+pub(crate) type SharedTxn = Arc<LoopMutex<CoordinatedTxn>>;
 
 #[derive(Default)]
-pub struct CoordinatedTxn {
+pub(crate) struct CoordinatedTxn {
     /// The state as last written; `None` before the first write.
     pub state: Option<Transaction>,
     /// To wait for before the first marker of an ending transaction.
@@ -31,7 +31,7 @@ pub struct CoordinatedTxn {
 }
 
 /// The state of one partition of `__transaction_state`.
-pub struct TxnPartition {
+pub(crate) struct TxnPartition {
     pub leadership: Leadership,
     by_id: RwLock<HashMap<ByteString, SharedTxn>>,
     /// Ids whose transactions have an outcome but miss markers.
@@ -41,7 +41,7 @@ pub struct TxnPartition {
 impl TxnPartition {
     /// The partition with the transactions that were loaded from it. `won` is when the leadership
     /// began: until then, their producers may have ended transactions at another coordinator.
-    pub fn new(
+    pub(crate) fn new(
         leadership: Leadership,
         won: Instant,
         loaded: BTreeMap<ByteString, Transaction>,
@@ -61,30 +61,30 @@ impl TxnPartition {
         TxnPartition { leadership, by_id: RwLock::new(by_id), unfinished: Mutex::new(unfinished) }
     }
 
-    pub fn find(&self, id: &ByteString) -> Option<SharedTxn> {
+    pub(crate) fn find(&self, id: &ByteString) -> Option<SharedTxn> {
         self.by_id.read().get(id).cloned()
     }
 
-    pub fn create(&self, id: &ByteString) -> SharedTxn {
+    pub(crate) fn create(&self, id: &ByteString) -> SharedTxn {
         // Copied, as a slice would keep the request's frame in memory.
         self.by_id.write().entry(ByteString::from(&**id)).or_default().clone()
     }
 
-    pub fn all(&self) -> Vec<(ByteString, SharedTxn)> {
+    pub(crate) fn all(&self) -> Vec<(ByteString, SharedTxn)> {
         self.by_id.read().iter().map(|(id, found)| (id.clone(), found.clone())).collect()
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.by_id.read().len()
     }
 
-    pub fn remove(&self, id: &ByteString) {
+    pub(crate) fn remove(&self, id: &ByteString) {
         self.by_id.write().remove(id);
     }
 }
 
 /// All transactional ids of some partitions.
-pub fn ids_of(
+pub(crate) fn ids_of(
     partitions: &[Arc<TxnPartition>],
 ) -> impl Iterator<Item = (Arc<TxnPartition>, ByteString, SharedTxn)> {
     partitions.iter().flat_map(|partition| {

@@ -15,7 +15,7 @@ use klog_wire::write_txn_markers::{
 };
 
 /// The results of a transaction's markers. Partitions without one need another attempt.
-pub type MarkerResults = Vec<(TopicPartition, ErrorCode)>;
+pub(crate) type MarkerResults = Vec<(TopicPartition, ErrorCode)>;
 
 /// The markers of one transaction for one broker.
 struct Queued {
@@ -26,19 +26,19 @@ struct Queued {
 
 /// The queues of markers, one for each broker.
 #[derive(Debug)]
-pub struct RemoteMarkers {
+pub(crate) struct RemoteMarkers {
     peers: Arc<Peers>,
     queues: Mutex<HashMap<i32, mpsc::UnboundedSender<Queued>>>,
 }
 
 impl RemoteMarkers {
-    pub fn new(peers: Arc<Peers>) -> RemoteMarkers {
+    pub(crate) fn new(peers: Arc<Peers>) -> RemoteMarkers {
         RemoteMarkers { peers, queues: Mutex::default() }
     }
 
     /// Has a broker write a transaction's markers to partitions that it leads. The results follow;
     /// they are empty if the broker did not answer.
-    pub fn write(
+    pub(crate) fn write(
         &self,
         broker: i32,
         marker: Marker,

@@ -5,7 +5,7 @@ use crate::{Now, Ticket};
 
 /// A member of a classic group.
 #[derive(Clone, PartialEq, Debug)]
-pub struct ClassicMember {
+pub(crate) struct ClassicMember {
     pub id: ByteString,
     /// The `group.instance.id` of a static member (KIP-345).
     pub instance_id: Option<ByteString>,
@@ -26,22 +26,22 @@ pub struct ClassicMember {
 }
 
 impl ClassicMember {
-    pub fn supports(&self, protocol: &str) -> bool {
+    pub(crate) fn supports(&self, protocol: &str) -> bool {
         self.protocols.iter().any(|(name, _)| &**name == protocol)
     }
 
     /// The member's subscription for this protocol.
-    pub fn metadata(&self, protocol: &str) -> Bytes {
+    pub(crate) fn metadata(&self, protocol: &str) -> Bytes {
         let found = self.protocols.iter().find(|(name, _)| &**name == protocol);
         found.map(|(_, metadata)| metadata.clone()).unwrap_or_default()
     }
 
-    pub fn renew_session(&mut self, now: Now) {
+    pub(crate) fn renew_session(&mut self, now: Now) {
         self.deadline = now.after(i64::from(self.session_timeout_ms));
     }
 
     /// A member that waits for a reply sends no heartbeats.
-    pub fn awaits_reply(&self) -> bool {
+    pub(crate) fn awaits_reply(&self) -> bool {
         self.joining.is_some() || self.syncing.is_some()
     }
 }

@@ -24,7 +24,7 @@ use klog_base::{Cursor, ErrorCode};
 
 pub use join::{JoinGroup, JoinGroupReply, JoinedMember};
 pub use leave::LeavingMember;
-pub use member::ClassicMember;
+pub(crate) use member::ClassicMember;
 pub use sync::{SyncGroup, SyncGroupReply};
 
 /// The state of a classic group, by Kafka's names.

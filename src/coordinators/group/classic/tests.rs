@@ -1,18 +1,18 @@
 use super::*;
 use crate::Ticket;
 
-pub const SESSION_MS: i32 = 10_000;
+pub(crate) const SESSION_MS: i32 = 10_000;
 
-pub fn at(ms: i64) -> Now {
+pub(crate) fn at(ms: i64) -> Now {
     Now { steady_ms: ms, wall_ms: 1_000_000 + ms }
 }
 
-pub fn settings() -> ClassicGroupSettings {
+pub(crate) fn settings() -> ClassicGroupSettings {
     ClassicGroupSettings { initial_rebalance_delay_ms: 0, ..ClassicGroupSettings::default() }
 }
 
 /// A group with its replies.
-pub struct Run {
+pub(crate) struct Run {
     pub group: ClassicGroup,
     pub now: i64,
     tickets: u64,
@@ -22,7 +22,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn new(config: ClassicGroupSettings) -> Run {
+    pub(crate) fn new(config: ClassicGroupSettings) -> Run {
         Run {
             group: ClassicGroup::new("g".into(), config, at(0)),
             now: 0,
@@ -57,7 +57,12 @@ impl Run {
         }
     }
 
-    pub fn join(&mut self, member: &str, instance: Option<&str>, protocols: &[&str]) -> Ticket {
+    pub(crate) fn join(
+        &mut self,
+        member: &str,
+        instance: Option<&str>,
+        protocols: &[&str],
+    ) -> Ticket {
         let ticket = self.ticket();
         let join = JoinGroup {
             member_id: member.to_owned().into(),
@@ -81,7 +86,7 @@ impl Run {
         ticket
     }
 
-    pub fn sync(&mut self, joined: &JoinGroupReply) -> Ticket {
+    pub(crate) fn sync(&mut self, joined: &JoinGroupReply) -> Ticket {
         let ticket = self.ticket();
         let assign = |member: &JoinedMember| {
             let text = format!("{}@{}", member.id, joined.generation);
@@ -101,14 +106,14 @@ impl Run {
         ticket
     }
 
-    pub fn pass(&mut self, ms: i64) {
+    pub(crate) fn pass(&mut self, ms: i64) {
         self.now += ms;
         let mut out = Vec::new();
         self.group.on_time(at(self.now), &mut out);
         self.carry_out(out);
     }
 
-    pub fn leave(&mut self, member: &str) -> Result<(), ErrorCode> {
+    pub(crate) fn leave(&mut self, member: &str) -> Result<(), ErrorCode> {
         let who = LeavingMember { member_id: member.to_owned().into(), instance_id: None };
         let mut out = Vec::new();
         let done = self.group.leave(&who, at(self.now), &mut out);
@@ -116,13 +121,13 @@ impl Run {
         done
     }
 
-    pub fn heartbeat(&mut self, member: &str, generation: i32) -> Result<(), ErrorCode> {
+    pub(crate) fn heartbeat(&mut self, member: &str, generation: i32) -> Result<(), ErrorCode> {
         self.group.heartbeat(&member.to_owned().into(), None, generation, at(self.now))
     }
 }
 
 /// Two members with assignments; the first one is the leader.
-pub fn stable() -> (Run, JoinGroupReply, JoinGroupReply) {
+pub(crate) fn stable() -> (Run, JoinGroupReply, JoinGroupReply) {
     let mut run = Run::new(settings());
     let first = run.join("", None, &["range"]);
     let leader = run.joined[&first].clone();
@@ -269,7 +274,7 @@ fn returning_static_member_keeps_its_assignment() {
     assert!(run.stored.unwrap().members.len() == 1);
 }
 
-pub fn committer(member: &str, generation: i32) -> Committer {
+pub(crate) fn committer(member: &str, generation: i32) -> Committer {
     Committer {
         member_id: member.to_owned().into(),
         instance_id: None,

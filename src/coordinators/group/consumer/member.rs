@@ -9,7 +9,7 @@ use crate::assignor::PartitionsById;
 use klog_base::TopicId;
 
 /// Partitions, each with the epoch in which the member received it.
-pub type PartitionEpochs = BTreeMap<(TopicId, i32), i32>;
+pub(crate) type PartitionEpochs = BTreeMap<(TopicId, i32), i32>;
 
 /// The progress of a member towards its target assignment. Revocations come first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -31,8 +31,9 @@ use klog_base::{ErrorCode, TopicId};
 pub use describe::{ConsumerGroupDescription, ConsumerGroupState, ConsumerMemberDescription};
 pub use heartbeat::{Heartbeat, HeartbeatReply, is_blank};
 use member::{ConsumerMemberMetadata, CurrentAssignment, MemberState};
+pub use records::ConsumerGroupRecord;
 use records::ResolvedPattern;
-pub use records::{ConsumerGroupRecord, stored};
+pub(crate) use records::stored;
 pub(super) use records::{body, both};
 
 /// The cluster's topics, as a group sees them.

@@ -131,7 +131,7 @@ const SCHEMAS: [&Schema; 12] = [
 ];
 
 /// The schemas of all kinds, for tools that show records.
-pub fn stored() -> impl Iterator<Item = StoredRecord> {
+pub(crate) fn stored() -> impl Iterator<Item = StoredRecord> {
     let kinds = [GROUP, MEMBER, TARGET_EPOCH, TARGET, CURRENT, PATTERN];
     // In the order of `SCHEMAS`.
     kinds.into_iter().zip(SCHEMAS.chunks_exact(2)).map(|(kind, pair)| StoredRecord {

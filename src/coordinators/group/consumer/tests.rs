@@ -4,12 +4,12 @@ use super::*;
 use crate::{ClassicGroupSettings, Committer, CoordinatorRecord, JoinGroup, SyncGroup};
 use klog_assignment::protocol::{self, Assignment, PartitionsByName};
 
-pub fn at(ms: i64) -> Now {
+pub(crate) fn at(ms: i64) -> Now {
     Now { steady_ms: ms, wall_ms: 1_000_000 + ms }
 }
 
 #[derive(Clone, Default)]
-pub struct Cluster {
+pub(crate) struct Cluster {
     pub version: i64,
     pub topics: BTreeMap<ByteString, (TopicId, i32)>,
     /// A topic that the client may not describe.
@@ -17,20 +17,20 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    pub fn with(topics: &[(&str, i32)]) -> Cluster {
+    pub(crate) fn with(topics: &[(&str, i32)]) -> Cluster {
         let mut cluster = Cluster::default();
         topics.iter().for_each(|(name, count)| cluster.set(name, *count));
         cluster
     }
 
-    pub fn set(&mut self, name: &str, count: i32) {
+    pub(crate) fn set(&mut self, name: &str, count: i32) {
         self.version += 1;
         let mut id = [0; 16];
         id[..name.len().min(16)].copy_from_slice(&name.as_bytes()[..name.len().min(16)]);
         self.topics.insert(name.to_owned().into(), (TopicId(id), count));
     }
 
-    pub fn id(&self, name: &str) -> TopicId {
+    pub(crate) fn id(&self, name: &str) -> TopicId {
         self.topics[name].0
     }
 }
@@ -54,7 +54,7 @@ impl Topics for Cluster {
 }
 
 /// A group, its topics and its stored records.
-pub struct Run {
+pub(crate) struct Run {
     pub group: ConsumerGroup,
     pub cluster: Cluster,
     pub now: i64,
@@ -62,23 +62,23 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn new(topics: &[(&str, i32)]) -> Run {
+    pub(crate) fn new(topics: &[(&str, i32)]) -> Run {
         Run::with(ConsumerGroupSettings::default(), topics)
     }
 
-    pub fn with(config: ConsumerGroupSettings, topics: &[(&str, i32)]) -> Run {
+    pub(crate) fn with(config: ConsumerGroupSettings, topics: &[(&str, i32)]) -> Run {
         let group = ConsumerGroup::new("g".into(), config);
         Run { group, cluster: Cluster::with(topics), now: 0, stored: Vec::new() }
     }
 
-    pub fn heartbeat(
+    pub(crate) fn heartbeat(
         &mut self,
         heartbeat: Heartbeat,
     ) -> Result<HeartbeatReply, ConsumerGroupError> {
         self.group.heartbeat(heartbeat, &self.cluster, at(self.now), &mut self.stored)
     }
 
-    pub fn join(
+    pub(crate) fn join(
         &mut self,
         id: &str,
         topics: &[&str],
@@ -87,7 +87,7 @@ impl Run {
     }
 
     /// Sends the heartbeat of a member that has these partitions of topic `t`.
-    pub fn heartbeat_with(
+    pub(crate) fn heartbeat_with(
         &mut self,
         id: &str,
         epoch: i32,
@@ -102,18 +102,18 @@ impl Run {
         })
     }
 
-    pub fn of_t(&self, numbers: &[i32]) -> PartitionsById {
+    pub(crate) fn of_t(&self, numbers: &[i32]) -> PartitionsById {
         let id = self.cluster.id("t");
         (!numbers.is_empty()).then(|| (id, numbers.iter().copied().collect())).into_iter().collect()
     }
 
-    pub fn pass(&mut self, ms: i64) {
+    pub(crate) fn pass(&mut self, ms: i64) {
         self.now += ms;
         self.group.on_time(at(self.now), &mut self.stored);
     }
 
     /// The group after compaction and a restart: the last record of each key, without tombstones.
-    pub fn again_compacted(&self) -> ConsumerGroup {
+    pub(crate) fn again_compacted(&self) -> ConsumerGroup {
         let mut last = BTreeMap::new();
         for (at, record) in self.stored.iter().enumerate() {
             let (key, _) =
@@ -134,7 +134,7 @@ impl Run {
     }
 
     /// The group after a restart.
-    pub fn again(&self) -> ConsumerGroup {
+    pub(crate) fn again(&self) -> ConsumerGroup {
         let mut again = ConsumerGroup::new("g".into(), self.group.config.clone());
         for record in &self.stored {
             let (key, value) =
@@ -152,7 +152,7 @@ impl Run {
     }
 }
 
-pub fn join(id: &str, topics: &[&str]) -> Heartbeat {
+pub(crate) fn join(id: &str, topics: &[&str]) -> Heartbeat {
     Heartbeat {
         member_id: id.to_owned().into(),
         rebalance_timeout_ms: Some(5_000),
@@ -164,12 +164,12 @@ pub fn join(id: &str, topics: &[&str]) -> Heartbeat {
     }
 }
 
-pub fn error_of<T: std::fmt::Debug>(answer: Result<T, ConsumerGroupError>) -> ErrorCode {
+pub(crate) fn error_of<T: std::fmt::Debug>(answer: Result<T, ConsumerGroupError>) -> ErrorCode {
     answer.expect_err("a refusal").code
 }
 
 /// The subscription of a classic consumer.
-pub fn subscription(topics: &[&str], owned: &[i32]) -> bytes::Bytes {
+pub(crate) fn subscription(topics: &[&str], owned: &[i32]) -> bytes::Bytes {
     let topics = topics.iter().map(|topic| (*topic).into()).collect();
     let mut said = protocol::Subscription { topics, ..protocol::Subscription::default() };
     if !owned.is_empty() {
@@ -178,7 +178,7 @@ pub fn subscription(topics: &[&str], owned: &[i32]) -> bytes::Bytes {
     said.write(1)
 }
 
-pub fn classic_join(id: &str, owned: &[i32]) -> JoinGroup {
+pub(crate) fn classic_join(id: &str, owned: &[i32]) -> JoinGroup {
     JoinGroup {
         member_id: id.to_owned().into(),
         new_member_id: "fresh".into(),

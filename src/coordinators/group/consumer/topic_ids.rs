@@ -5,7 +5,7 @@ use crate::assignor::PartitionsById;
 use klog_assignment::protocol::PartitionsByName;
 
 /// Leaves out topics that do not exist.
-pub fn by_id(named: &PartitionsByName, topics: &dyn Topics) -> PartitionsById {
+pub(crate) fn by_id(named: &PartitionsByName, topics: &dyn Topics) -> PartitionsById {
     let mut partitions = PartitionsById::new();
     for (name, numbers) in named {
         if let Some((id, _)) = topics.by_name(name) {
@@ -17,7 +17,7 @@ pub fn by_id(named: &PartitionsByName, topics: &dyn Topics) -> PartitionsById {
 }
 
 /// Leaves out topics that do not exist.
-pub fn by_name(partitions: &PartitionsById, topics: &dyn Topics) -> PartitionsByName {
+pub(crate) fn by_name(partitions: &PartitionsById, topics: &dyn Topics) -> PartitionsByName {
     let named = partitions
         .iter()
         .filter_map(|(id, numbers)| Some((topics.name(*id)?, numbers.iter().copied().collect())));

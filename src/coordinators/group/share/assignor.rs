@@ -9,13 +9,13 @@ use crate::PartitionsById;
 use klog_base::TopicId;
 
 /// A topic with the members that want it.
-pub struct Subscribed {
+pub(crate) struct Subscribed {
     pub topic_id: TopicId,
     pub partitions: Vec<i32>,
     pub members: Vec<ByteString>,
 }
 
-pub fn assign<'a>(
+pub(crate) fn assign<'a>(
     topics: &[Subscribed],
     before: impl Fn(&ByteString) -> Option<&'a PartitionsById>,
 ) -> BTreeMap<ByteString, PartitionsById> {

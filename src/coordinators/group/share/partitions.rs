@@ -39,7 +39,7 @@ pub(super) struct StatePartitions {
 impl StatePartitions {
     /// Sorts the partitions of a topic into the initialized ones and the others. A partition that was
     /// added to a known topic is read from its start.
-    pub fn sort(
+    pub(crate) fn sort(
         &self,
         topic_id: TopicId,
         name: &ByteString,

@@ -28,12 +28,12 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    pub fn has_task(&self, (subtopology, partition): &Task) -> bool {
+    pub(crate) fn has_task(&self, (subtopology, partition): &Task) -> bool {
         self.tasks.get(subtopology).is_some_and(|count| (0..*count).contains(partition))
     }
 
     /// The status of a group that waits for its internal topics.
-    pub fn status(&self) -> Option<Status> {
+    pub(crate) fn status(&self) -> Option<Status> {
         let names = listed(self.missing.iter().map(|topic| &topic.name))?;
         let detail = format!("missing internal topics: {names}");
         Some(Status { code: StatusCode::MissingInternalTopics, detail })

@@ -126,7 +126,7 @@ message! {
 }
 
 /// Kafka has two structures named `TaskIds`.
-pub mod target {
+pub(crate) mod target {
     use super::{ByteString, message};
 
     message! {
@@ -143,12 +143,12 @@ pub mod target {
     }
 }
 
-pub const GROUP: i16 = 17;
-pub const MEMBER: i16 = 19;
-pub const TARGET_EPOCH: i16 = 20;
-pub const TARGET: i16 = 21;
-pub const CURRENT: i16 = 22;
-pub const TOPOLOGY: i16 = 23;
+pub(crate) const GROUP: i16 = 17;
+pub(crate) const MEMBER: i16 = 19;
+pub(crate) const TARGET_EPOCH: i16 = 20;
+pub(crate) const TARGET: i16 = 21;
+pub(crate) const CURRENT: i16 = 22;
+pub(crate) const TOPOLOGY: i16 = 23;
 
 /// The schemas of all kinds, for tools that show records.
 pub fn stored() -> [StoredRecord; 6] {

@@ -3,12 +3,12 @@ use crate::consumer::tests::{Cluster, at};
 use crate::{Committer, CoordinatorRecord};
 use klog_base::{ErrorCode, TopicPartition};
 
-pub fn internal(name: &str) -> InternalTopic {
+pub(crate) fn internal(name: &str) -> InternalTopic {
     InternalTopic { name: name.into(), ..InternalTopic::default() }
 }
 
 /// Subtopology 0 repartitions topic `in`, and subtopology 1 keeps state about the result.
-pub fn counting() -> Topology {
+pub(crate) fn counting() -> Topology {
     let first = Subtopology {
         id: "0".into(),
         sources: vec!["in".into()],
@@ -25,7 +25,7 @@ pub fn counting() -> Topology {
     Topology::new(0, vec![first, second])
 }
 
-pub fn join(id: &str, process: &str) -> StreamsHeartbeat {
+pub(crate) fn join(id: &str, process: &str) -> StreamsHeartbeat {
     StreamsHeartbeat {
         member_id: id.into(),
         endpoints_epoch: -1,
@@ -38,7 +38,7 @@ pub fn join(id: &str, process: &str) -> StreamsHeartbeat {
 }
 
 /// A group, its topics and its stored records.
-pub struct Run {
+pub(crate) struct Run {
     pub group: StreamsGroup,
     pub settings: StreamsSettings,
     pub cluster: Cluster,
@@ -47,7 +47,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn new(partitions: i32) -> Run {
+    pub(crate) fn new(partitions: i32) -> Run {
         let settings = StreamsSettings {
             session_timeout_ms: 45_000,
             initial_delay_ms: 0,
@@ -60,7 +60,7 @@ impl Run {
         Run { group: StreamsGroup::new("g".into()), settings, cluster, now: 0, stored: Vec::new() }
     }
 
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         heartbeat: StreamsHeartbeat,
     ) -> Result<StreamsHeartbeatReply, ErrorCode> {
@@ -73,7 +73,7 @@ impl Run {
     }
 
     /// Sends a heartbeat, and turns it into the next one of a member that follows its assignment.
-    pub fn beat(&mut self, member: &mut StreamsHeartbeat) -> StreamsHeartbeatReply {
+    pub(crate) fn beat(&mut self, member: &mut StreamsHeartbeat) -> StreamsHeartbeatReply {
         let reply = self.send(member.clone()).unwrap();
         (member.epoch, member.endpoints_epoch) = (reply.epoch, reply.endpoints_epoch);
         (member.topology, member.owned) = (None, reply.tasks.clone().or(member.owned.take()));
@@ -84,13 +84,13 @@ impl Run {
         self.beat(member).statuses.iter().map(|status| status.code).collect()
     }
 
-    pub fn pass(&mut self, ms: i64) {
+    pub(crate) fn pass(&mut self, ms: i64) {
         self.now += ms;
         self.group.on_time(at(self.now), &mut self.stored);
     }
 
     /// Loads the group from its encoded records; with `compacted`, from the last one of each key.
-    pub fn restart(&mut self, compacted: bool) {
+    pub(crate) fn restart(&mut self, compacted: bool) {
         let encoded = self.stored.iter().map(|record| record.encode(&"g".into()).unwrap());
         let encoded: Vec<_> = encoded.collect();
         let last: HashMap<_, _> = encoded.iter().enumerate().map(|(at, it)| (&it.0, at)).collect();

@@ -10,7 +10,7 @@ use klog_raft::Request;
 
 /// The facts of this node that each fork needs.
 #[derive(Clone, Debug)]
-pub struct Origin {
+pub(crate) struct Origin {
     pub cluster_id: String,
     pub is_single_node: bool,
     /// The id of the cluster that this one is a copy of.
@@ -19,7 +19,7 @@ pub struct Origin {
 
 impl Origin {
     /// A fork in this epoch of the quorum, after `offset` records of the parent.
-    pub fn fork(&self, os: &Os, epoch: i32, offset: Offset) -> Fork {
+    pub(crate) fn fork(&self, os: &Os, epoch: i32, offset: Offset) -> Fork {
         let generation = Generation {
             id: TopicId(os.random_id()),
             parent: TopicId::ZERO,

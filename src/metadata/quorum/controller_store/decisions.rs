@@ -8,7 +8,7 @@ use crate::SubmitError;
 use klog_base::Offset;
 use klog_image::{Answer, Image};
 
-pub struct Decisions {
+pub(crate) struct Decisions {
     /// The image with all decisions.
     newest: Image,
     uncommitted: VecDeque<Decision>,
@@ -24,22 +24,27 @@ struct Decision {
 
 /// Decisions that are committed.
 #[derive(Default)]
-pub struct Committed {
+pub(crate) struct Committed {
     pub changed: Option<Image>,
     pub answers: Vec<(Reply, Answer)>,
 }
 
 impl Decisions {
     /// Begins with the committed image.
-    pub fn new(image: Image) -> Decisions {
+    pub(crate) fn new(image: Image) -> Decisions {
         Decisions { newest: image, uncommitted: VecDeque::new() }
     }
 
-    pub fn newest(&self) -> &Image {
+    pub(crate) fn newest(&self) -> &Image {
         &self.newest
     }
 
-    pub fn add(&mut self, end: Offset, changed: Option<Image>, answer: Option<(Reply, Answer)>) {
+    pub(crate) fn add(
+        &mut self,
+        end: Offset,
+        changed: Option<Image>,
+        answer: Option<(Reply, Answer)>,
+    ) {
         if let Some(image) = &changed {
             self.newest = image.clone();
         }
@@ -47,7 +52,7 @@ impl Decisions {
     }
 
     /// Takes the decisions before `end`.
-    pub fn commit(&mut self, end: Offset) -> Committed {
+    pub(crate) fn commit(&mut self, end: Offset) -> Committed {
         let mut committed = Committed::default();
         while let Some(decision) = self.uncommitted.pop_front_if(|it| it.end <= end) {
             committed.changed = decision.changed.or(committed.changed);
@@ -57,11 +62,11 @@ impl Decisions {
     }
 
     /// Another node leads the quorum. It may have the records of the uncommitted decisions, or not.
-    pub fn abandon(self) {
+    pub(crate) fn abandon(self) {
         self.fail(&not_active());
     }
 
-    pub fn fail(self, error: &SubmitError) {
+    pub(crate) fn fail(self, error: &SubmitError) {
         for (reply, _) in self.uncommitted.into_iter().filter_map(|decision| decision.answer) {
             let _ = reply.send(Decided::Here(Err(error.clone()))); // the caller may have gone
         }

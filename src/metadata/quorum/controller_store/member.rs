@@ -30,7 +30,7 @@ const MAX_GROUP: usize = 256;
 /// The longest wait for a successor when the node stops.
 const HAND_OVER: Duration = Duration::from_secs(2);
 
-pub struct Member {
+pub(crate) struct Member {
     pub(super) os: Os,
     node: i32,
     twin_warning_ms: i64,
@@ -73,7 +73,7 @@ impl Member {
     ///
     /// # Errors
     /// See [`StartError`].
-    pub fn start(
+    pub(crate) fn start(
         os: &Os,
         dir: &LogDir,
         (settings, origin): (QuorumSettings, Origin),
@@ -157,7 +157,7 @@ impl Member {
         self.raft.voters().latest().len() == 1 && self.raft.leader().is_some()
     }
 
-    pub fn run(mut self, inbox: &mpsc::Receiver<Message>) {
+    pub(crate) fn run(mut self, inbox: &mpsc::Receiver<Message>) {
         while let Some(messages) = self.next_messages(inbox, Duration::MAX) {
             let stop = messages.iter().find_map(|message| match message {
                 Message::Stop { hands_over } => Some(*hands_over),

@@ -36,7 +36,7 @@ pub struct ReplicaView {
 }
 
 /// `now` is the time of the steady clock, `clock` that of the calendar.
-pub fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
+pub(crate) fn view(raft: &Raft, now: i64, clock: Millis) -> QuorumView {
     let at = |steady: Option<i64>| steady.map_or(-1, |steady| clock.0 - (now - steady));
     let seen = |replica: &Replica| ReplicaView {
         key: replica.key,

@@ -23,7 +23,7 @@ use klog_record::{Batch, split_fetched};
 /// Failures in a row that are worth a warning; an election costs fewer.
 const MANY_FAILURES: u32 = 100;
 
-pub struct Follower {
+pub(crate) struct Follower {
     node: i32,
     cluster_id: String,
     raft: Raft,
@@ -41,7 +41,11 @@ pub struct Follower {
 }
 
 impl Follower {
-    pub fn new(own: &ObserverSettings, cluster_id: &str, published: Arc<Published>) -> Follower {
+    pub(crate) fn new(
+        own: &ObserverSettings,
+        cluster_id: &str,
+        published: Arc<Published>,
+    ) -> Follower {
         let mut settings = QuorumSettings::alone(own.node, own.directory_id, 0);
         let servers = own.controllers.iter().filter_map(|address| Listener::parse(address).ok());
         settings.others = servers.map(|at| (at.host, at.port)).collect();
@@ -61,11 +65,11 @@ impl Follower {
         }
     }
 
-    pub fn wake_at(&self) -> i64 {
+    pub(crate) fn wake_at(&self) -> i64 {
         self.raft.wake_at()
     }
 
-    pub fn is_caught_up(&self) -> bool {
+    pub(crate) fn is_caught_up(&self) -> bool {
         self.goal.is_some_and(|goal| goal <= self.raft.high_watermark())
     }
 
@@ -73,7 +77,7 @@ impl Follower {
     ///
     /// # Errors
     /// No further attempt can help.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         now_ms: i64,
         event: Option<PeerEvent>,

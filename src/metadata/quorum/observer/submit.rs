@@ -16,7 +16,7 @@ use klog_wire::create_topics::{
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-pub async fn submit(
+pub(crate) async fn submit(
     controller: Arc<ControllerLink>,
     published: Arc<Published>,
     command: Command,

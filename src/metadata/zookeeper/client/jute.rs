@@ -6,36 +6,36 @@ use bytes::{Buf as _, Bytes, BytesMut};
 use super::CallError;
 
 /// ZooKeeper limits a znode to 1 MiB by default, but not the list of its children.
-pub const MAX_FRAME_BYTES: usize = 64 << 20;
+pub(crate) const MAX_FRAME_BYTES: usize = 64 << 20;
 
 /// The fields of a message that is being written.
 #[derive(Default)]
-pub struct Fields(Vec<u8>);
+pub(crate) struct Fields(Vec<u8>);
 
 impl Fields {
-    pub fn int(self, value: i32) -> Fields {
+    pub(crate) fn int(self, value: i32) -> Fields {
         self.raw(&value.to_be_bytes())
     }
 
-    pub fn long(self, value: i64) -> Fields {
+    pub(crate) fn long(self, value: i64) -> Fields {
         self.raw(&value.to_be_bytes())
     }
 
-    pub fn boolean(self, value: bool) -> Fields {
+    pub(crate) fn boolean(self, value: bool) -> Fields {
         self.raw(&[u8::from(value)])
     }
 
     /// A string or a buffer.
-    pub fn sized(self, bytes: &[u8]) -> Fields {
+    pub(crate) fn sized(self, bytes: &[u8]) -> Fields {
         // The server closes the connection at a far smaller length.
         self.int(i32::try_from(bytes.len()).unwrap_or(i32::MAX)).raw(bytes)
     }
 
-    pub fn then(self, more: &Fields) -> Fields {
+    pub(crate) fn then(self, more: &Fields) -> Fields {
         self.raw(&more.0)
     }
 
-    pub fn into_frame(self) -> Vec<u8> {
+    pub(crate) fn into_frame(self) -> Vec<u8> {
         Fields::default().sized(&self.0).0
     }
 
@@ -46,11 +46,11 @@ impl Fields {
 }
 
 /// The unread fields of a received message.
-pub struct Frame(Bytes);
+pub(crate) struct Frame(Bytes);
 
 impl Frame {
     /// Removes the first frame from `received`; `None` if it is incomplete.
-    pub fn split(received: &mut BytesMut) -> Result<Option<Frame>, CallError> {
+    pub(crate) fn split(received: &mut BytesMut) -> Result<Option<Frame>, CallError> {
         let Some((length, rest)) = received.split_first_chunk() else { return Ok(None) };
         match usize::try_from(i32::from_be_bytes(*length)) {
             Err(_) => Err(CallError::Malformed),
@@ -60,21 +60,21 @@ impl Frame {
         }
     }
 
-    pub fn int(&mut self) -> Result<i32, CallError> {
+    pub(crate) fn int(&mut self) -> Result<i32, CallError> {
         self.0.try_get_i32().map_err(|_| CallError::Malformed)
     }
 
-    pub fn long(&mut self) -> Result<i64, CallError> {
+    pub(crate) fn long(&mut self) -> Result<i64, CallError> {
         self.0.try_get_i64().map_err(|_| CallError::Malformed)
     }
 
     /// A string or a buffer. Null counts as empty.
-    pub fn sized(&mut self) -> Result<Bytes, CallError> {
+    pub(crate) fn sized(&mut self) -> Result<Bytes, CallError> {
         let length = self.length()?;
         Ok(self.0.split_to(length))
     }
 
-    pub fn strings(&mut self) -> Result<Vec<String>, CallError> {
+    pub(crate) fn strings(&mut self) -> Result<Vec<String>, CallError> {
         let mut strings = Vec::new();
         for _ in 0..self.length()? {
             let string = String::from_utf8(self.sized()?.to_vec());

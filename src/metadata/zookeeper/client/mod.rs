@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 
 pub use self::error::CallError;
 use self::jute::{Fields, Frame};
-pub use self::session::Patience;
+pub(crate) use self::session::Patience;
 use self::session::{Call, OpCode, Session};
 use crate::{Ensemble, Znode};
 
@@ -25,7 +25,7 @@ const ANY_VERSION: i32 = -1;
 const ALL_PERMISSIONS: i32 = 31;
 
 #[derive(Clone, Copy)]
-pub enum CreateMode {
+pub(crate) enum CreateMode {
     Persistent = 0,
     /// The znode ends with the session.
     Ephemeral = 1,
@@ -33,14 +33,14 @@ pub enum CreateMode {
 
 /// A session with ZooKeeper. Paths are relative to the chroot. Dropping it closes the session.
 #[derive(Debug)]
-pub struct ZooKeeperClient {
+pub(crate) struct ZooKeeperClient {
     calls: mpsc::UnboundedSender<Call>,
     /// Empty, or a path.
     chroot: String,
 }
 
 impl ZooKeeperClient {
-    pub async fn connect(
+    pub(crate) async fn connect(
         ensemble: &Ensemble,
         session_timeout: Duration,
         patience: Patience,
@@ -53,11 +53,14 @@ impl ZooKeeperClient {
     }
 
     /// Waits until the session ends.
-    pub async fn ended(&self) {
+    pub(crate) async fn ended(&self) {
         self.calls.closed().await;
     }
 
-    pub fn get_data(&self, path: &str) -> impl Future<Output = Result<Znode, CallError>> + use<> {
+    pub(crate) fn get_data(
+        &self,
+        path: &str,
+    ) -> impl Future<Output = Result<Znode, CallError>> + use<> {
         let response = self.call(OpCode::GetData, self.unwatched(path));
         async {
             let mut response = response.await?;
@@ -71,7 +74,7 @@ impl ZooKeeperClient {
     }
 
     /// The names of a znode's children.
-    pub fn get_children(
+    pub(crate) fn get_children(
         &self,
         path: &str,
     ) -> impl Future<Output = Result<Vec<String>, CallError>> + use<> {
@@ -79,7 +82,7 @@ impl ZooKeeperClient {
         async { response.await?.strings() }
     }
 
-    pub fn set_data(
+    pub(crate) fn set_data(
         &self,
         path: &str,
         data: &[u8],
@@ -87,12 +90,12 @@ impl ZooKeeperClient {
         self.change(OpCode::SetData, self.path(path).sized(data).int(ANY_VERSION))
     }
 
-    pub fn delete(&self, path: &str) -> impl Future<Output = Result<(), CallError>> + use<> {
+    pub(crate) fn delete(&self, path: &str) -> impl Future<Output = Result<(), CallError>> + use<> {
         self.change(OpCode::Delete, self.path(path).int(ANY_VERSION))
     }
 
     /// Creates a znode that is open to all clients.
-    pub fn create(
+    pub(crate) fn create(
         &self,
         path: &str,
         data: &[u8],
@@ -102,11 +105,11 @@ impl ZooKeeperClient {
     }
 
     /// Creates an empty znode and its parents below the chroot, as far as they are missing.
-    pub async fn create_with_parents(&self, path: &str) -> Result<(), CallError> {
+    pub(crate) async fn create_with_parents(&self, path: &str) -> Result<(), CallError> {
         self.create_below(&self.chroot, path).await
     }
 
-    pub async fn create_chroot(&self) -> Result<(), CallError> {
+    pub(crate) async fn create_chroot(&self) -> Result<(), CallError> {
         if self.chroot.is_empty() { Ok(()) } else { self.create_below("", &self.chroot).await }
     }
 

@@ -22,10 +22,10 @@ const READ_BYTES: usize = 16 << 10;
 
 /// Calls have positive transaction ids (xids). These two are reserved.
 const NOTIFICATION_XID: i32 = -1;
-pub const PING_XID: i32 = -2;
+pub(crate) const PING_XID: i32 = -2;
 
 #[derive(Clone, Copy)]
-pub enum OpCode {
+pub(crate) enum OpCode {
     Create = 1,
     Delete = 2,
     GetData = 4,
@@ -37,20 +37,20 @@ pub enum OpCode {
 
 /// How long the search for a server lasts.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Patience {
+pub(crate) enum Patience {
     OneRound,
     SessionTimeout,
 }
 
 type Answer = oneshot::Sender<Result<Frame, CallError>>;
 
-pub struct Call {
+pub(crate) struct Call {
     pub op_code: OpCode,
     pub request: Fields,
     pub answer: Answer,
 }
 
-pub struct Session {
+pub(crate) struct Session {
     /// Hosts and ports; the next one to try is first.
     servers: VecDeque<(String, u16)>,
     timeout: Duration,
@@ -73,7 +73,7 @@ struct Connection {
 impl Session {
     /// Opens a session, which lasts until the returned sender is dropped. The channel closes when
     /// the session ends.
-    pub async fn start(
+    pub(crate) async fn start(
         servers: VecDeque<(String, u16)>,
         timeout: Duration,
         patience: Patience,

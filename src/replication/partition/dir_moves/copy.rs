@@ -11,7 +11,7 @@ use klog_replica::{Applied, ApplyError, CopyStep, FutureReplica, LogBounds};
 
 /// The state of the copy after a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Copied {
+pub(crate) enum Copied {
     /// This many bytes were copied, and there are more.
     Some(u64),
     /// The copy has all records.
@@ -20,7 +20,7 @@ pub enum Copied {
 
 /// Why a round ended early.
 #[derive(Debug, thiserror::Error)]
-pub enum CopyError {
+pub(crate) enum CopyError {
     /// The partition was deleted, the move was given up, or a disk failed. This was logged.
     #[error("the move is over")]
     Over,
@@ -30,7 +30,7 @@ pub enum CopyError {
 }
 
 /// Copies up to about `max_bytes`. Blocking.
-pub fn copy(
+pub(crate) fn copy(
     partition: &Arc<Partition>,
     future: &FutureLog,
     max_bytes: usize,

@@ -95,7 +95,7 @@ impl Partitions {
     }
 
     /// Removes deleted folders whose time has come, and on a full disk all of them. Blocking.
-    pub fn remove_deleted_folders(&self, now: i64) {
+    pub(crate) fn remove_deleted_folders(&self, now: i64) {
         let is_due =
             |(dir, _, due): &mut (usize, PathBuf, i64)| *due <= now || self.dirs[*dir].is_full();
         let due: Vec<_> = self.deleted_folders.lock().extract_if(.., is_due).collect();

@@ -16,7 +16,7 @@ use klog_log::{FutureFolder, LogDir, StorageError};
 const MAX_CHOSEN: usize = 100_000;
 
 /// A partition and its copy in another log directory.
-pub type Move = (Arc<Partition>, Arc<FutureLog>);
+pub(crate) type Move = (Arc<Partition>, Arc<FutureLog>);
 
 /// Why a move does not begin.
 #[derive(Debug, thiserror::Error)]
@@ -117,7 +117,7 @@ impl Partitions {
     }
 
     /// Deletes the future log of a partition, if there is one. Blocking.
-    pub fn give_up_move(&self, partition: &Partition) {
+    pub(crate) fn give_up_move(&self, partition: &Partition) {
         let Some(future) = partition.future.lock().take() else { return };
         future.cancelled.cancel();
         // Waits for the end of the current round.
@@ -138,7 +138,7 @@ impl Partitions {
 
     /// Whether the metadata have the log directory of a partition's future log. The log is replaced
     /// only afterwards: a start that finds only the copy takes it for the log then.
-    pub fn is_move_recorded(
+    pub(crate) fn is_move_recorded(
         &self,
         partition: &Partition,
         future: &FutureLog,
@@ -150,7 +150,7 @@ impl Partitions {
     }
 
     /// Tells the controller where a partition will be.
-    pub fn report_move(&self, partition: &Partition, future: &FutureLog) {
+    pub(crate) fn report_move(&self, partition: &Partition, future: &FutureLog) {
         let (topic, partition) = (partition.topic_id, partition.id.partition.get());
         self.replication.report_dir(ReplicaDir { topic, partition, dir: future.dir_id });
     }
@@ -160,7 +160,7 @@ impl Partitions {
     ///
     /// # Errors
     /// A disk failed. The partition has its old log.
-    pub fn finish_move(
+    pub(crate) fn finish_move(
         &self,
         partition: &Arc<Partition>,
         future: &FutureLog,
@@ -213,7 +213,7 @@ impl Partitions {
 
     /// Continues the moves that the last stop interrupted, and deletes copies that no partition
     /// needs. Call this once all partitions are open. Blocking.
-    pub fn resume_moves(&self) -> Vec<Move> {
+    pub(crate) fn resume_moves(&self) -> Vec<Move> {
         let found = std::mem::take(&mut *self.found_futures.lock());
         let mut resumed = Vec::new();
         for (dir, FutureFolder { partition: id, topic_id, name }) in found {

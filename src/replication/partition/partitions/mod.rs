@@ -206,7 +206,7 @@ impl Partitions {
     }
 
     /// The partition, if it is served.
-    pub fn online_one(&self, id: &TopicPartition) -> Option<Arc<Partition>> {
+    pub(crate) fn online_one(&self, id: &TopicPartition) -> Option<Arc<Partition>> {
         let topic = self.by_name.read().get(&id.topic)?.clone();
         let slot = topic.slots.get(usize::try_from(id.partition.get()).ok()?)?;
         slot.online().filter(|it| !it.is_damaged()).cloned()

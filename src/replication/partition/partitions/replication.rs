@@ -57,7 +57,7 @@ impl Replication {
     }
 
     /// Takes the brokers of a new image.
-    pub fn set_brokers(&self, image: &Image) {
+    pub(crate) fn set_brokers(&self, image: &Image) {
         let may_join = image.brokers().filter(|it| !it.fenced && !it.in_controlled_shutdown);
         let eligible = may_join.map(|broker| (broker.broker_id, broker.broker_epoch)).collect();
         self.eligible.store(Arc::new(eligible));

@@ -119,7 +119,7 @@ impl Partitions {
     }
 
     /// Gives up the folders whose topic has left the trash, and all on a disk that fills. Blocking.
-    pub fn empty_trash(&self, now: Millis) {
+    pub(crate) fn empty_trash(&self, now: Millis) {
         // The first image tells what the folders are.
         let Some(image) = self.applied.try_lock().filter(|it| it.brokers().len() > 0) else {
             return;

@@ -96,7 +96,7 @@ pub struct Tiering {
 
 /// The remote part of a replica.
 #[derive(Debug)]
-pub struct Tier {
+pub(crate) struct Tier {
     folder: RemoteFolder,
     /// The newest manifest that this replica has seen.
     manifest: Mutex<Option<Arc<Manifest>>>,

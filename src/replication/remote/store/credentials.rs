@@ -17,7 +17,7 @@ const NO_KEY: &str = "there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SE
     klog.remote.machine.role=true";
 
 /// Sends no request.
-pub fn choose(
+pub(crate) fn choose(
     config: &RemoteConfig,
     region: Option<String>,
     dialer: &Dialer,
@@ -46,7 +46,7 @@ pub fn choose(
 }
 
 /// `object_store` panics on a value that no header can hold.
-pub fn header_text(what: &str, text: &str) -> Result<String, String> {
+pub(crate) fn header_text(what: &str, text: &str) -> Result<String, String> {
     let is_valid = text.bytes().all(|byte| byte.is_ascii_graphic());
     is_valid
         .then(|| text.to_owned())

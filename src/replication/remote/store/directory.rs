@@ -22,13 +22,13 @@ const LOCK: &str = ".lock";
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
-pub struct Directory {
+pub(crate) struct Directory {
     /// The store never creates this folder: its absence is an outage, as of an unmounted disk.
     root: PathBuf,
 }
 
 impl Directory {
-    pub fn new(root: &BucketUrl) -> Directory {
+    pub(crate) fn new(root: &BucketUrl) -> Directory {
         Directory { root: path_of(root) }
     }
 

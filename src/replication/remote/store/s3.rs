@@ -28,7 +28,7 @@ use klog_login::variable;
 use klog_tls::Tls;
 
 #[derive(Debug)]
-pub struct S3 {
+pub(crate) struct S3 {
     store: Arc<AmazonS3>,
     without_bulk_delete: Arc<AmazonS3>,
     /// Whether `If-Match` carries an ETag without its quotes.
@@ -36,7 +36,7 @@ pub struct S3 {
 }
 
 impl S3 {
-    pub fn open(
+    pub(crate) fn open(
         url: &BucketUrl,
         bucket: &str,
         config: &RemoteConfig,

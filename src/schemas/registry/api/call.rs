@@ -56,7 +56,7 @@ pub(super) fn decoded(text: &str) -> Result<String, ApiError> {
 }
 
 impl<'a> Call<'a> {
-    pub fn new(
+    pub(crate) fn new(
         state: &'a State,
         request: &'a Request,
         rights: &'a dyn Rights,
@@ -75,31 +75,35 @@ impl<'a> Call<'a> {
         Ok(Call { state, request, context, budget, rights, parameters })
     }
 
-    pub fn parameters<'b>(&'b self, name: &'b str) -> impl Iterator<Item = &'b str> {
+    pub(crate) fn parameters<'b>(&'b self, name: &'b str) -> impl Iterator<Item = &'b str> {
         self.parameters.iter().filter(move |(it, _)| it == name).map(|(_, value)| value.as_str())
     }
 
-    pub fn parameter<'b>(&'b self, name: &'b str) -> Option<&'b str> {
+    pub(crate) fn parameter<'b>(&'b self, name: &'b str) -> Option<&'b str> {
         self.parameters(name).next()
     }
 
-    pub fn flag(&self, name: &str) -> bool {
+    pub(crate) fn flag(&self, name: &str) -> bool {
         self.parameter(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
 
     /// The part of a list that `offset` and `limit` select.
-    pub fn paged<T>(&self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
+    pub(crate) fn paged<T>(&self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
         let number = |name| self.parameter(name).and_then(|text| text.parse::<usize>().ok());
         let (offset, limit) = (number("offset").unwrap_or(0), number("limit").filter(|it| *it > 0));
         items.into_iter().skip(offset).take(limit.unwrap_or(usize::MAX))
     }
 
-    pub fn page(&self, items: impl IntoIterator<Item = impl Into<Value>>) -> Outcome {
+    pub(crate) fn page(&self, items: impl IntoIterator<Item = impl Into<Value>>) -> Outcome {
         Value::from_iter(self.paged(items)).into()
     }
 
     /// `None` is the whole registry.
-    pub fn require(&self, operation: Operation, subject: Option<&str>) -> Result<(), ApiError> {
+    pub(crate) fn require(
+        &self,
+        operation: Operation,
+        subject: Option<&str>,
+    ) -> Result<(), ApiError> {
         let resource = Resource::of(subject);
         if self.rights.allows(operation, resource) {
             return Ok(());
@@ -112,25 +116,25 @@ impl<'a> Call<'a> {
     }
 
     /// Puts a name without a context into that of the path.
-    pub fn qualified(&self, name: &str) -> String {
+    pub(crate) fn qualified(&self, name: &str) -> String {
         qualified(self.context.as_deref().filter(|it| *it != ":.:").unwrap_or_default(), name)
     }
 
-    pub fn alias_of(&self, subject: &str) -> Option<String> {
+    pub(crate) fn alias_of(&self, subject: &str) -> Option<String> {
         let alias = self.state.own_config(Some(subject))?.alias.as_ref()?;
         (!alias.is_empty() && self.shows_subject(subject))
             .then(|| qualified(context_of(subject), alias))
     }
 
     /// The subject that a path means. An alias needs the right on both subjects.
-    pub fn subject(&self, operation: Operation, name: &str) -> Result<String, ApiError> {
+    pub(crate) fn subject(&self, operation: Operation, name: &str) -> Result<String, ApiError> {
         let named = self.permitted(operation, self.qualified(name))?;
         self.alias_of(&named).map_or(Ok(named), |meant| self.permitted(operation, meant))
     }
 
     /// Reads the subject that a path means. A plain name that the default context lacks is tried in
     /// the others: a deserializer that has found an id there knows only the plain name.
-    pub fn in_any_context<T>(
+    pub(crate) fn in_any_context<T>(
         &self,
         name: &str,
         read: &dyn Fn(&str) -> Result<T, ApiError>,
@@ -146,7 +150,11 @@ impl<'a> Call<'a> {
     }
 
     /// The subject, if it is valid and the client has the right on it.
-    pub fn permitted(&self, operation: Operation, subject: String) -> Result<String, ApiError> {
+    pub(crate) fn permitted(
+        &self,
+        operation: Operation,
+        subject: String,
+    ) -> Result<String, ApiError> {
         let is_reserved =
             matches!(&subject[context_of(&subject).len()..], "" | "__GLOBAL" | "__EMPTY");
         if is_reserved || subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
@@ -156,7 +164,7 @@ impl<'a> Call<'a> {
         Ok(subject)
     }
 
-    pub fn shows(&self, version: &Version) -> bool {
+    pub(crate) fn shows(&self, version: &Version) -> bool {
         self.shows_subject(&version.subject)
     }
 
@@ -165,7 +173,7 @@ impl<'a> Call<'a> {
     }
 
     /// Whether the client may describe all that a schema refers to. Messages quote those schemas.
-    pub fn shows_imports(&self, subject: &str, definition: &Definition) -> bool {
+    pub(crate) fn shows_imports(&self, subject: &str, definition: &Definition) -> bool {
         let shows_all = std::cell::Cell::new(true);
         let _ =
             imports::collect(context_of(subject), &definition.references, |subject, version| {
@@ -175,21 +183,26 @@ impl<'a> Call<'a> {
         shows_all.get()
     }
 
-    pub fn parse(&self, subject: &str, definition: &Definition) -> Result<Schema, ApiError> {
+    pub(crate) fn parse(&self, subject: &str, definition: &Definition) -> Result<Schema, ApiError> {
         self.state
             .parse(subject, definition, self.budget)
             .map_err(|error| self.redacted(subject, definition, error.into()))
     }
 
     /// The error about a schema, unless it may quote a hidden one.
-    pub fn redacted(&self, subject: &str, definition: &Definition, error: ApiError) -> ApiError {
+    pub(crate) fn redacted(
+        &self,
+        subject: &str,
+        definition: &Definition,
+        error: ApiError,
+    ) -> ApiError {
         match self.shows_imports(subject, definition) {
             true => error,
             false => ApiError::InvalidDefinition(HIDDEN_DETAILS.to_owned()),
         }
     }
 
-    pub fn require_writable(&self, subject: Option<&str>) -> Result<Mode, ApiError> {
+    pub(crate) fn require_writable(&self, subject: Option<&str>) -> Result<Mode, ApiError> {
         match self.state.mode(subject) {
             mode @ (Mode::Readonly | Mode::ReadonlyOverride) => {
                 Err(ApiError::WrongMode { mode, action: "changes" })
@@ -199,7 +212,7 @@ impl<'a> Call<'a> {
     }
 
     /// The versions of a subject, the oldest first; never empty.
-    pub fn existing(
+    pub(crate) fn existing(
         &self,
         subject: &str,
         with_deleted: bool,
@@ -210,7 +223,7 @@ impl<'a> Call<'a> {
     }
 
     /// `at` is a number, or `latest` or -1.
-    pub fn find(
+    pub(crate) fn find(
         &self,
         subject: &str,
         at: &str,
@@ -234,7 +247,7 @@ impl<'a> Call<'a> {
     }
 
     /// The text in the form that the parameter `format` asks for.
-    pub fn text_of(&self, version: &Version) -> Result<String, ApiError> {
+    pub(crate) fn text_of(&self, version: &Version) -> Result<String, ApiError> {
         let Version { subject, definition, .. } = version;
         let serialized = match self.parameter("format") {
             Some("serialized") => self.parse(subject, definition)?.serialized(),
@@ -249,7 +262,7 @@ impl<'a> Call<'a> {
     }
 
     /// The definition; with its place only for clients that ignore unknown fields.
-    pub fn definition_of(&self, version: &Version) -> Result<Value, ApiError> {
+    pub(crate) fn definition_of(&self, version: &Version) -> Result<Value, ApiError> {
         let mut body = json!(version.definition);
         body["schema"] = self.text_of(version)?.into();
         if self.request.accepts_new_fields {
@@ -265,7 +278,7 @@ impl<'a> Call<'a> {
         Ok(body)
     }
 
-    pub fn describe(&self, version: &Version) -> Result<Value, ApiError> {
+    pub(crate) fn describe(&self, version: &Version) -> Result<Value, ApiError> {
         let mut body = self.definition_of(version)?;
         body["subject"] = (*version.subject).into();
         body["version"] = version.version.into();

@@ -67,7 +67,7 @@ impl<'a> Call<'a> {
         Ok((serde_json::from_value(body).map_err(refused)?, amends))
     }
 
-    pub fn candidate(&self, subject: &str) -> Result<Candidate, ApiError> {
+    pub(crate) fn candidate(&self, subject: &str) -> Result<Candidate, ApiError> {
         let latest =
             self.state.versions_of(subject).rfind(|it| !it.deleted).map(|it| &it.definition);
         let (Submitted { id, version, propagates_tags, mut definition }, amends) =
@@ -146,7 +146,7 @@ impl<'a> Call<'a> {
 
     /// The latest version of the subject with the same schema. A request without annotations
     /// matches any: a serializer knows only the text.
-    pub fn equal(
+    pub(crate) fn equal(
         &self,
         subject: &str,
         candidate: &Candidate,
@@ -183,7 +183,7 @@ impl<'a> Call<'a> {
         })
     }
 
-    pub fn look_up(&self, subject: &str) -> Result<super::Outcome, ApiError> {
+    pub(crate) fn look_up(&self, subject: &str) -> Result<super::Outcome, ApiError> {
         let deleted = self.flag("deleted");
         self.in_any_context(subject, &|subject| {
             self.existing(subject, deleted)?;
@@ -200,7 +200,11 @@ impl<'a> Call<'a> {
 
     /// A client that sends a descriptor gets one. Python's deserializer reads the responses that the
     /// serializer of the same client has cached, and cannot parse text.
-    pub fn describe_as(&self, version: &Version, descriptor: bool) -> Result<Value, ApiError> {
+    pub(crate) fn describe_as(
+        &self,
+        version: &Version,
+        descriptor: bool,
+    ) -> Result<Value, ApiError> {
         let mut body = self.describe(version)?;
         if descriptor {
             body["schema"] = self.parse(&version.subject, &version.definition)?.serialized().into();

@@ -30,7 +30,7 @@ fn reservation_faults(new: &Candidate, latest: Option<&Version>) -> Vec<String> 
 
 impl Call<'_> {
     /// Refuses the faults that only stored and imported schemas may have.
-    pub fn check_new(&self, subject: &str, new: &Candidate) -> Result<(), ApiError> {
+    pub(crate) fn check_new(&self, subject: &str, new: &Candidate) -> Result<(), ApiError> {
         if !new.normalize && self.state.config(Some(subject)).validate_new_schemas == Some(false) {
             return Ok(());
         }
@@ -40,7 +40,7 @@ impl Call<'_> {
     }
 
     /// Compares with one version, or else with those that the subject's level names.
-    pub fn reasons(
+    pub(crate) fn reasons(
         &self,
         subject: &str,
         new: &Candidate,
@@ -96,7 +96,7 @@ impl Call<'_> {
         (level, reasons)
     }
 
-    pub fn check(&self, subject: &str, at: Option<&str>) -> Result<Outcome, ApiError> {
+    pub(crate) fn check(&self, subject: &str, at: Option<&str>) -> Result<Outcome, ApiError> {
         let subject = self.subject(Describe, subject)?;
         let only = match at.map(|at| (self.find(&subject, at, false), at.parse::<i32>())) {
             None => None,

@@ -37,7 +37,7 @@ impl Call<'_> {
             .map_err(|_| ApiError::BadRequest("the request is not a JSON object".into()))
     }
 
-    pub fn config(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
+    pub(crate) fn config(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
         let inherits = subject.is_none() || self.flag("defaultToGlobal");
         let subject = self.scope(method, subject)?;
         let scope = subject.as_deref();
@@ -65,7 +65,7 @@ impl Call<'_> {
         }
     }
 
-    pub fn mode(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
+    pub(crate) fn mode(&self, method: &str, subject: Option<&str>) -> Result<Outcome, ApiError> {
         let inherits = subject.is_none() || self.flag("defaultToGlobal");
         let subject = self.scope(method, subject)?;
         let scope = subject.as_deref();

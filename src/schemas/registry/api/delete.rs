@@ -11,7 +11,7 @@ use klog_auth::Operation::{AlterConfigs, Delete};
 use klog_base::Order as _;
 
 impl Call<'_> {
-    pub fn delete_version(&self, subject: &str, at: &str) -> Result<Outcome, ApiError> {
+    pub(crate) fn delete_version(&self, subject: &str, at: &str) -> Result<Outcome, ApiError> {
         let (subject, is_permanent) = (self.subject(Delete, subject)?, self.flag("permanent"));
         let is_number = at.parse::<u32>().is_ok();
         let found = self.find(&subject, at, is_permanent || is_number)?;
@@ -34,7 +34,7 @@ impl Call<'_> {
         Ok(Outcome::new(version.into(), changes))
     }
 
-    pub fn delete_subject(&self, subject: &str) -> Result<Outcome, ApiError> {
+    pub(crate) fn delete_subject(&self, subject: &str) -> Result<Outcome, ApiError> {
         let (subject, is_permanent) = (self.subject(Delete, subject)?, self.flag("permanent"));
         let mut versions = self.existing(&subject, true)?;
         self.require_writable(Some(&subject))?;
@@ -57,7 +57,7 @@ impl Call<'_> {
     }
 
     /// A context exists through its subjects, so only its settings are left to delete.
-    pub fn delete_context(&self) -> Result<Outcome, ApiError> {
+    pub(crate) fn delete_context(&self) -> Result<Outcome, ApiError> {
         self.require(AlterConfigs, None)?;
         let context = self.qualified("");
         if self.state.all().any(|it| it.context() == context) {

@@ -38,7 +38,7 @@ impl<'a> Call<'a> {
         }
     }
 
-    pub fn contexts(&self) -> Answer {
+    pub(crate) fn contexts(&self) -> Answer {
         let named = self.listed().map(|it| context_of(&it.subject).trim_matches(':'));
         let prefix =
             self.parameter("contextPrefix").unwrap_or_default().trim_start_matches([':', '.']);
@@ -46,14 +46,14 @@ impl<'a> Call<'a> {
         Ok(self.page(BTreeSet::from_iter(all.filter(|it| it[1..].starts_with(prefix)))))
     }
 
-    pub fn subjects(&self) -> Answer {
+    pub(crate) fn subjects(&self) -> Answer {
         let all: Vec<_> = self.listed().collect();
         let subjects = all.chunk_by(|a, b| a.subject == b.subject);
         let subjects = subjects.filter(|versions| self.lists(versions.iter().all(|it| it.deleted)));
         Ok(self.page(subjects.map(|versions| &*versions[0].subject)))
     }
 
-    pub fn schemas(&self) -> Answer {
+    pub(crate) fn schemas(&self) -> Answer {
         let all: Vec<_> = self.listed().filter(|it| self.lists(it.deleted)).collect();
         let latest_only = self.flag("latestOnly");
         let groups = all.chunk_by(|a, b| latest_only && a.subject == b.subject);
@@ -137,7 +137,7 @@ impl<'a> Call<'a> {
         Ok(found)
     }
 
-    pub fn ids_of_guid(&self, guid: &str) -> Answer {
+    pub(crate) fn ids_of_guid(&self, guid: &str) -> Answer {
         let ids = BTreeSet::from_iter(self.with_guid(guid)?.iter().map(|it| (it.context(), it.id)));
         Ok(self.page(ids.into_iter().map(|(context, id)| {
             let context = if context.is_empty() { "." } else { context.trim_matches(':') };
@@ -145,7 +145,7 @@ impl<'a> Call<'a> {
         })))
     }
 
-    pub fn by_id(&self, id: &str) -> Answer {
+    pub(crate) fn by_id(&self, id: &str) -> Answer {
         let mut body = self.definition_of(self.with_id(id)?[0])?;
         if self.flag("fetchMaxId") {
             body["maxId"] = self.state.highest_id().into();
@@ -153,25 +153,25 @@ impl<'a> Call<'a> {
         Ok(body.into())
     }
 
-    pub fn by_guid(&self, guid: &str) -> Answer {
+    pub(crate) fn by_guid(&self, guid: &str) -> Answer {
         Ok(self.definition_of(self.with_guid(guid)?[0])?.into())
     }
 
-    pub fn text_by_id(&self, id: &str) -> Answer {
+    pub(crate) fn text_by_id(&self, id: &str) -> Answer {
         Ok(Outcome { body: Body::Text(self.text_of(self.with_id(id)?[0])?), changes: Vec::new() })
     }
 
-    pub fn subjects_of_id(&self, id: &str) -> Answer {
+    pub(crate) fn subjects_of_id(&self, id: &str) -> Answer {
         let versions = self.with_id(id)?.into_iter().filter(|it| self.lists(it.deleted));
         Ok(self.page(BTreeSet::from_iter(versions.map(|it| &*it.subject))))
     }
 
-    pub fn versions_of_id(&self, id: &str) -> Answer {
+    pub(crate) fn versions_of_id(&self, id: &str) -> Answer {
         let versions = self.with_id(id)?.into_iter().filter(|it| self.lists(it.deleted));
         Ok(self.page(versions.map(|it| json!({ "subject": &*it.subject, "version": it.version }))))
     }
 
-    pub fn versions(&self, subject: &str) -> Answer {
+    pub(crate) fn versions(&self, subject: &str) -> Answer {
         let all = self.existing(&self.subject(Describe, subject)?, self.lists(true))?;
         let signed = self.flag("deletedAsNegative");
         let number = |it: &&Version| {
@@ -184,23 +184,23 @@ impl<'a> Call<'a> {
         self.in_any_context(subject, &|subject| self.find(subject, at, self.flag("deleted")))
     }
 
-    pub fn version(&self, subject: &str, at: &str) -> Answer {
+    pub(crate) fn version(&self, subject: &str, at: &str) -> Answer {
         Ok(self.describe(self.named(subject, at)?)?.into())
     }
 
-    pub fn text(&self, subject: &str, at: &str) -> Answer {
+    pub(crate) fn text(&self, subject: &str, at: &str) -> Answer {
         let body = Body::Text(self.text_of(self.named(subject, at)?)?);
         Ok(Outcome { body, changes: Vec::new() })
     }
 
-    pub fn referrers(&self, subject: &str, at: &str) -> Answer {
+    pub(crate) fn referrers(&self, subject: &str, at: &str) -> Answer {
         let version = self.find(&self.subject(Describe, subject)?, at, true)?;
         let referrers = self.state.referrers_of(version).filter(|it| !it.deleted && self.shows(it));
         Ok(self.page(BTreeSet::from_iter(referrers.map(|it| it.id))))
     }
 
     /// The latest version whose metadata has each parameter `key` with its `value`.
-    pub fn latest_with_metadata(&self, subject: &str) -> Answer {
+    pub(crate) fn latest_with_metadata(&self, subject: &str) -> Answer {
         let all = self.existing(&self.subject(Describe, subject)?, self.flag("deleted"))?;
         let has = |it: &Version, (key, value): (&str, &str)| {
             let Some(metadata) = &it.definition.metadata else { return false };

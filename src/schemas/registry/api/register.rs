@@ -15,7 +15,7 @@ use klog_schema::InvalidSchema;
 use klog_schema::limits::MAX_SCHEMA_BYTES;
 
 impl Call<'_> {
-    pub fn register(&self, subject: &str) -> Result<Outcome, ApiError> {
+    pub(crate) fn register(&self, subject: &str) -> Result<Outcome, ApiError> {
         let subject = self.subject(Write, subject)?;
         // The answer and the reasons show earlier versions, and an ACL can deny only Describe.
         self.require(Describe, Some(&subject))?;

@@ -59,7 +59,7 @@ impl RegistryError {
     }
 }
 
-pub struct Transport {
+pub(crate) struct Transport {
     settings: Settings,
     timeout: Duration,
     /// The index of the address that has answered last.
@@ -67,19 +67,19 @@ pub struct Transport {
 }
 
 impl Transport {
-    pub fn new(settings: Settings, timeout: Duration) -> Transport {
+    pub(crate) fn new(settings: Settings, timeout: Duration) -> Transport {
         Transport { settings, timeout, preferred: AtomicUsize::new(0) }
     }
 
-    pub fn url(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         &self.settings.urls[self.preferred.load(Relaxed)]
     }
 
-    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, RegistryError> {
+    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, RegistryError> {
         self.call(Method::GET, path, None).await
     }
 
-    pub async fn call<T: DeserializeOwned>(
+    pub(crate) async fn call<T: DeserializeOwned>(
         &self,
         method: Method,
         path: &str,
@@ -157,7 +157,7 @@ impl Transport {
 
     /// Reads a whole list. `path` ends with a query. A registry may shorten pages, or ignore
     /// `offset` and `limit`.
-    pub async fn list<T: DeserializeOwned + PartialEq>(
+    pub(crate) async fn list<T: DeserializeOwned + PartialEq>(
         &self,
         path: &str,
     ) -> Result<Vec<T>, RegistryError> {

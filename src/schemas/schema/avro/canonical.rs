@@ -13,7 +13,7 @@ const TYPE_KEYS: [&str; 9] =
     ["type", "name", "namespace", "doc", "fields", "symbols", "items", "values", "size"];
 const FIELD_KEYS: [&str; 4] = ["name", "type", "doc", "default"];
 
-pub fn text(schema: &Value) -> String {
+pub(crate) fn text(schema: &Value) -> String {
     let mut out = Vec::new();
     write_type(&mut out, schema, "");
     String::from_utf8_lossy(&out).into_owned()

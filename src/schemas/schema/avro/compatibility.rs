@@ -9,7 +9,7 @@ use crate::Incompatibility;
 use crate::budget::Steps;
 use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
-pub fn check(reader: &Types, writer: &Types, steps: Steps<'_>) -> Vec<Incompatibility> {
+pub(crate) fn check(reader: &Types, writer: &Types, steps: Steps<'_>) -> Vec<Incompatibility> {
     let mut check = Check {
         reader,
         writer,

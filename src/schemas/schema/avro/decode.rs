@@ -12,7 +12,7 @@ use crate::framing::{Guid, take_zigzag};
 use crate::json::{close, put, put_string};
 use crate::limits::{MAX_DEPTH, decoded_bytes};
 
-pub fn record(types: &Types, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+pub(crate) fn record(types: &Types, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
     let limit = out.len() + decoded_bytes(bytes.len());
     let mut decoder = Decoder { types, rest: bytes, out, limit };
     decoder.value(types.root, 0)?;

@@ -21,7 +21,7 @@ const STEPS_PER_BYTE: usize = 100;
 type Members<'a> = [(Cow<'a, str>, Json<'a>)];
 
 /// `bytes` is the length of the JSON.
-pub fn record(
+pub(crate) fn record(
     types: &Types,
     json: &Json<'_>,
     bytes: usize,
@@ -32,7 +32,7 @@ pub fn record(
 }
 
 /// `bytes` is the length of the schema.
-pub fn check_defaults(types: &Types, bytes: usize) -> Result<(), InvalidSchema> {
+pub(crate) fn check_defaults(types: &Types, bytes: usize) -> Result<(), InvalidSchema> {
     let (steps, out) = (10 * FREE_STEPS + bytes, &mut Vec::new());
     let mut encoder = Encoder { types, out, steps, in_default: false, is_check: true };
     for one in types.iter() {

@@ -11,7 +11,7 @@ use crate::limits::MAX_DEPTH;
 type Definitions = HashMap<String, Option<Value>>;
 
 /// `None` if the result is nested too deeply.
-pub fn written_out(imports: Vec<(&str, Value)>, mut own: Value) -> Option<Value> {
+pub(crate) fn written_out(imports: Vec<(&str, Value)>, mut own: Value) -> Option<Value> {
     let mut all = Definitions::new();
     for (_, mut import) in imports {
         extract(&mut import, "", &mut all);

@@ -10,7 +10,7 @@ use num_bigint::{BigInt, Sign};
 use crate::Mismatch;
 
 /// The digits of a decimal. Converting them takes quadratic time.
-pub const MAX_DIGITS: usize = 2500;
+pub(crate) const MAX_DIGITS: usize = 2500;
 
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 const NANOS_PER_SECOND: i128 = 1_000_000_000;
@@ -20,7 +20,7 @@ const CALENDAR: std::ops::Range<i128> = -719_162..2_932_897;
 
 /// How JSON shows `bytes` and `fixed`.
 #[derive(Clone, Copy)]
-pub enum BinaryForm {
+pub(crate) enum BinaryForm {
     Base64,
     Uuid,
     Decimal { precision: usize, scale: usize },
@@ -30,7 +30,7 @@ pub enum BinaryForm {
 
 /// How JSON shows an `int` or `long` that is a time.
 #[derive(Clone, Copy)]
-pub enum TimeForm {
+pub(crate) enum TimeForm {
     Date,
     Time(Unit),
     Instant(Unit),
@@ -39,7 +39,7 @@ pub enum TimeForm {
 
 /// The value is the number of digits after the second.
 #[derive(Clone, Copy)]
-pub enum Unit {
+pub(crate) enum Unit {
     Millis = 3,
     Micros = 6,
     Nanos = 9,
@@ -57,7 +57,7 @@ impl TimeForm {
 
     /// Appends a JSON string with a fixed number of digits, so that times sort as text. Returns
     /// false for a number outside the calendar or the day.
-    pub fn write(self, number: i64, out: &mut Vec<u8>) -> bool {
+    pub(crate) fn write(self, number: i64, out: &mut Vec<u8>) -> bool {
         let nanos = i128::from(number) * self.nanos_per_step();
         let days = if matches!(self, TimeForm::Time(_)) { 0..1 } else { CALENDAR };
         if !days.contains(&nanos.div_euclid(NANOS_PER_DAY)) {
@@ -77,7 +77,7 @@ impl TimeForm {
         true
     }
 
-    pub fn parse(self, text: &str) -> Result<i64, Mismatch> {
+    pub(crate) fn parse(self, text: &str) -> Result<i64, Mismatch> {
         let (at, example) = match self {
             TimeForm::Date => {
                 let date = text.parse::<Date>().ok().filter(|_| !text.contains(':'));
@@ -114,7 +114,7 @@ impl TimeForm {
 }
 
 /// A number with all its digits: `unscaled` × 10^−`scale`.
-pub struct Decimal {
+pub(crate) struct Decimal {
     pub unscaled: BigInt,
     pub scale: i64,
 }
@@ -125,14 +125,14 @@ fn too_long() -> Mismatch {
 
 impl Decimal {
     /// From big-endian two's complement.
-    pub fn from_bytes(bytes: &[u8], scale: i64) -> Result<Decimal, Mismatch> {
+    pub(crate) fn from_bytes(bytes: &[u8], scale: i64) -> Result<Decimal, Mismatch> {
         if bytes.len() > MAX_DIGITS * 2 / 5 {
             return Err(too_long());
         }
         Ok(Decimal { unscaled: BigInt::from_signed_bytes_be(bytes), scale })
     }
 
-    pub fn parse(text: &str) -> Result<Decimal, Mismatch> {
+    pub(crate) fn parse(text: &str) -> Result<Decimal, Mismatch> {
         if text.len() > 2 * MAX_DIGITS {
             return Err(too_long());
         }
@@ -148,7 +148,7 @@ impl Decimal {
     }
 
     /// The unscaled value at another scale; `None` if that would round.
-    pub fn at_scale(&self, scale: usize) -> Option<BigInt> {
+    pub(crate) fn at_scale(&self, scale: usize) -> Option<BigInt> {
         let shift = (scale as i64).saturating_sub(self.scale);
         let digits = u32::try_from(shift.unsigned_abs()).ok();
         let factor = BigInt::from(10).pow(digits.filter(|n| *n as usize <= 2 * MAX_DIGITS)?);
@@ -161,7 +161,7 @@ impl Decimal {
     }
 
     /// Appends a JSON number.
-    pub fn write(&self, out: &mut Vec<u8>) {
+    pub(crate) fn write(&self, out: &mut Vec<u8>) {
         let sign = if self.unscaled.sign() == Sign::Minus { "-" } else { "" };
         let magnitude = self.unscaled.magnitude();
         let digits =

@@ -17,7 +17,7 @@ use super::budget::Steps;
 use super::json::{Json, schema_value, without_comments};
 use super::{Format, Import, Incompatibility, InvalidSchema, Mismatch};
 
-pub struct AvroSchema {
+pub(crate) struct AvroSchema {
     types: Types,
     canonical: String,
     pub written_out: Option<String>,
@@ -26,7 +26,7 @@ pub struct AvroSchema {
 }
 
 impl AvroSchema {
-    pub fn parse(text: &str, imports: &[Import]) -> Result<AvroSchema, InvalidSchema> {
+    pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<AvroSchema, InvalidSchema> {
         let mut values = Vec::new();
         for import in imports {
             values.push((
@@ -41,28 +41,32 @@ impl AvroSchema {
         Ok(AvroSchema { types, canonical, written_out, misspelt })
     }
 
-    pub fn canonical(&self) -> &str {
+    pub(crate) fn canonical(&self) -> &str {
         &self.canonical
     }
 
-    pub fn name(&self) -> Option<&str> {
+    pub(crate) fn name(&self) -> Option<&str> {
         self.types[self.types.root].name().map(|name| name.full.as_str())
     }
 
-    pub fn check_defaults(&self) -> Result<(), InvalidSchema> {
+    pub(crate) fn check_defaults(&self) -> Result<(), InvalidSchema> {
         self.misspelt.clone().map_or(Ok(()), Err)?;
         encode::check_defaults(&self.types, self.canonical.len())
     }
 
-    pub fn incompatibilities(&self, writer: &AvroSchema, steps: Steps<'_>) -> Vec<Incompatibility> {
+    pub(crate) fn incompatibilities(
+        &self,
+        writer: &AvroSchema,
+        steps: Steps<'_>,
+    ) -> Vec<Incompatibility> {
         compatibility::check(&self.types, &writer.types, steps)
     }
 
-    pub fn decode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+    pub(crate) fn decode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
         decode::record(&self.types, bytes, out)
     }
 
-    pub fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+    pub(crate) fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
         encode::record(&self.types, &Json::parse(json)?, json.len(), out)
     }
 }

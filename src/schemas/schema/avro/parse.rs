@@ -24,7 +24,10 @@ type Parsed<T> = Result<T, InvalidSchema>;
 
 /// Each import has a name for messages. A schema sees the types of the imports before it. Also
 /// returns the first invalid name that the schema itself defines.
-pub fn types(imports: &[(&str, Value)], own: &Value) -> Parsed<(Types, Option<InvalidSchema>)> {
+pub(crate) fn types(
+    imports: &[(&str, Value)],
+    own: &Value,
+) -> Parsed<(Types, Option<InvalidSchema>)> {
     let mut parser = Parser::default();
     for (name, schema) in imports {
         parser.document(Some(name), schema)?;
@@ -285,7 +288,7 @@ fn is_identifier(text: &str) -> bool {
 }
 
 /// A name with a dot ignores `space`. A leading dot stands for the empty namespace.
-pub fn qualified(name: &str, space: &str) -> String {
+pub(crate) fn qualified(name: &str, space: &str) -> String {
     match name.rsplit_once('.') {
         None if !space.is_empty() => format!("{space}.{name}"),
         Some(("", short)) => short.to_owned(),
@@ -293,7 +296,7 @@ pub fn qualified(name: &str, space: &str) -> String {
     }
 }
 
-pub fn namespace(full: &str) -> &str {
+pub(crate) fn namespace(full: &str) -> &str {
     full.rsplit_once('.').map_or("", |(space, _)| space)
 }
 

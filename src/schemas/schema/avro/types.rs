@@ -6,18 +6,18 @@ use std::ops::Index;
 use super::logical::{BinaryForm, TimeForm};
 
 /// The kinds of JSON values, as bits.
-pub mod kind {
-    pub const NULL: u8 = 1;
-    pub const BOOLEAN: u8 = 2;
-    pub const NUMBER: u8 = 4;
-    pub const STRING: u8 = 8;
-    pub const ARRAY: u8 = 16;
-    pub const OBJECT: u8 = 32;
+pub(crate) mod kind {
+    pub(crate) const NULL: u8 = 1;
+    pub(crate) const BOOLEAN: u8 = 2;
+    pub(crate) const NUMBER: u8 = 4;
+    pub(crate) const STRING: u8 = 8;
+    pub(crate) const ARRAY: u8 = 16;
+    pub(crate) const OBJECT: u8 = 32;
 }
 
-pub type TypeIndex = usize;
+pub(crate) type TypeIndex = usize;
 
-pub enum Type {
+pub(crate) enum Type {
     Null,
     Boolean,
     Int(Option<TimeForm>),
@@ -34,20 +34,20 @@ pub enum Type {
     Record(Record),
 }
 
-pub struct Name {
+pub(crate) struct Name {
     pub full: String,
     /// Full names.
     pub aliases: Vec<String>,
 }
 
-pub struct Record {
+pub(crate) struct Record {
     pub name: Name,
     pub fields: Vec<Field>,
     /// The position of each field by its name.
     pub positions: HashMap<String, usize>,
 }
 
-pub struct Field {
+pub(crate) struct Field {
     pub name: String,
     /// `"name":`, escaped once for all records.
     pub key: Vec<u8>,
@@ -58,26 +58,26 @@ pub struct Field {
 }
 
 /// A branch of a union.
-pub struct Branch {
+pub(crate) struct Branch {
     pub of: TypeIndex,
     /// The kinds of JSON that need the wrapper `{"type": value}`, because another branch could
     /// print the same.
     pub wrapped_kinds: u8,
 }
 
-pub struct Types {
+pub(crate) struct Types {
     all: Vec<Type>,
     pub root: TypeIndex,
 }
 
 impl Name {
-    pub fn short(&self) -> &str {
+    pub(crate) fn short(&self) -> &str {
         self.full.rsplit('.').next().unwrap_or_default()
     }
 }
 
 impl Type {
-    pub fn name(&self) -> Option<&Name> {
+    pub(crate) fn name(&self) -> Option<&Name> {
         match self {
             Type::Fixed { name, .. } | Type::Enum { name, .. } => Some(name),
             Type::Record(record) => Some(&record.name),
@@ -86,7 +86,7 @@ impl Type {
     }
 
     /// The name of the type as a branch of a union.
-    pub fn label(&self) -> &str {
+    pub(crate) fn label(&self) -> &str {
         match self {
             Type::Null => "null",
             Type::Boolean => "boolean",
@@ -106,7 +106,7 @@ impl Type {
 
     /// The kind of JSON that values usually have, and that of exceptions: NaN, or a timestamp
     /// beyond the calendar.
-    pub fn kinds(&self) -> (u8, u8) {
+    pub(crate) fn kinds(&self) -> (u8, u8) {
         match self {
             Type::Null => (kind::NULL, 0),
             Type::Boolean => (kind::BOOLEAN, 0),
@@ -135,7 +135,7 @@ impl Index<TypeIndex> for Types {
 
 impl Types {
     /// Completes the unions, whose branches may have been defined after them.
-    pub fn new(mut all: Vec<Type>, root: TypeIndex) -> Types {
+    pub(crate) fn new(mut all: Vec<Type>, root: TypeIndex) -> Types {
         let kinds: Vec<_> = all.iter().map(Type::kinds).collect();
         for one in &mut all {
             if let Type::Union(branches) = one {
@@ -145,7 +145,7 @@ impl Types {
         Types { all, root }
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Type> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Type> {
         self.all.iter()
     }
 }

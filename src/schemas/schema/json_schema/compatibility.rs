@@ -13,9 +13,9 @@ use crate::Incompatibility;
 use crate::budget::Steps;
 use crate::limits::{MAX_COMPARISONS, MAX_DEPTH, MAX_REASONS};
 
-pub static ANYTHING: Value = Value::Bool(true);
+pub(crate) static ANYTHING: Value = Value::Bool(true);
 
-pub fn check(reader: Node<'_>, writer: Node<'_>, steps: Steps<'_>) -> Vec<Incompatibility> {
+pub(crate) fn check(reader: Node<'_>, writer: Node<'_>, steps: Steps<'_>) -> Vec<Incompatibility> {
     let (verdicts, patterns, types, path, found, searches) = Default::default();
     let mut check = Check { verdicts, patterns, types, searches, path, found, depth: 0, steps };
     let accepts = check.accepts(reader, writer);
@@ -34,7 +34,7 @@ struct Part<'a> {
     is_choice: bool,
 }
 
-pub struct Check<'s> {
+pub(crate) struct Check<'s> {
     /// By the reader's part, the writer's part and its types. A pair that is still being compared
     /// counts as compatible.
     verdicts: HashMap<(usize, usize, u8), bool>,
@@ -57,11 +57,11 @@ fn around(start: usize, count: usize) -> impl Iterator<Item = usize> {
 
 impl Check<'_> {
     /// Remembers the result, because it depends on all values of an `enum`.
-    pub fn types_of(&mut self, schema: Node<'_>) -> u8 {
+    pub(crate) fn types_of(&mut self, schema: Node<'_>) -> u8 {
         *self.types.entry(schema.address()).or_insert_with(|| types_of(schema.value))
     }
 
-    pub fn refuse(&mut self, kind: &'static str, description: impl Into<String>) -> bool {
+    pub(crate) fn refuse(&mut self, kind: &'static str, description: impl Into<String>) -> bool {
         let bytes = self.path.iter().map(String::len).sum();
         if self.found.len() < MAX_REASONS && self.steps.take_bytes(bytes) {
             self.found.push(Incompatibility::new(kind, &self.path.join("."), description.into()));
@@ -70,7 +70,7 @@ impl Check<'_> {
     }
 
     /// Runs a comparison whose reasons belong to a property or keyword.
-    pub fn within(&mut self, name: &str, compare: impl FnOnce(&mut Check) -> bool) -> bool {
+    pub(crate) fn within(&mut self, name: &str, compare: impl FnOnce(&mut Check) -> bool) -> bool {
         self.steps.take_bytes(name.len());
         self.path.push(name.to_owned());
         let verdict = compare(self);
@@ -79,14 +79,14 @@ impl Check<'_> {
     }
 
     /// Runs a comparison, and forgets its reasons.
-    pub fn quietly(&mut self, compare: impl FnOnce(&mut Check) -> bool) -> bool {
+    pub(crate) fn quietly(&mut self, compare: impl FnOnce(&mut Check) -> bool) -> bool {
         let before = self.found.len();
         let verdict = compare(self);
         self.found.truncate(before);
         verdict
     }
 
-    pub fn accepts(&mut self, reader: Node<'_>, writer: Node<'_>) -> bool {
+    pub(crate) fn accepts(&mut self, reader: Node<'_>, writer: Node<'_>) -> bool {
         let (readers, writers) = (self.parts(reader), self.parts(writer));
         self.accepts_all(&readers, &writers, ALL_TYPES)
     }

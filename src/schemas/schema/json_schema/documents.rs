@@ -11,7 +11,7 @@ use super::prepare::{DATA, NAMED};
 use crate::InvalidSchema;
 use crate::limits::MAX_DEPTH;
 
-pub struct Documents {
+pub(crate) struct Documents {
     /// Boxed to keep its address.
     pub own: Box<Value>,
     /// By the address of a document; filled on demand.
@@ -22,20 +22,20 @@ pub struct Documents {
 
 /// A schema inside one of the documents.
 #[derive(Clone, Copy)]
-pub struct Node<'a> {
+pub(crate) struct Node<'a> {
     all: &'a Documents,
     document: &'a Value,
     pub value: &'a Value,
 }
 
 /// Whether an address, which may have been resolved against some base, means the import `name`.
-pub fn is_named(address: &str, name: &str) -> bool {
+pub(crate) fn is_named(address: &str, name: &str) -> bool {
     let name = name.trim_start_matches(['.', '/']).trim_end_matches('#');
     address.strip_suffix(name).is_some_and(|base| base.is_empty() || base.ends_with('/'))
 }
 
 impl Documents {
-    pub fn root(&self) -> Node<'_> {
+    pub(crate) fn root(&self) -> Node<'_> {
         Node { all: self, document: &self.own, value: &self.own }
     }
 
@@ -46,7 +46,7 @@ impl Documents {
     }
 
     /// A `$ref` whose target [`Node::target`] does not find.
-    pub fn unresolved(&self) -> Option<&str> {
+    pub(crate) fn unresolved(&self) -> Option<&str> {
         let documents = self.imports.iter().map(|(_, it)| it).chain([&*self.own]);
         let mut open: Vec<_> =
             documents.map(|it| Node { all: self, document: it, value: it }).collect();
@@ -68,7 +68,7 @@ impl Documents {
     }
 
     /// Refuses long chains of schemas that apply to the same value: a validator recurses on them.
-    pub fn check_chains(&self) -> Result<(), InvalidSchema> {
+    pub(crate) fn check_chains(&self) -> Result<(), InvalidSchema> {
         let documents = self.imports.iter().map(|(_, it)| it).chain([&*self.own]);
         let mut open: Vec<_> =
             documents.map(|it| Node { all: self, document: it, value: it }).collect();
@@ -105,35 +105,35 @@ fn chain_length(node: Node, depth: usize, known: &mut HashMap<usize, usize>) -> 
     (depth + length <= MAX_DEPTH).then_some(length)
 }
 
-pub fn children(value: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn children(value: &Value) -> impl Iterator<Item = &Value> {
     let members = value.as_object().into_iter().flat_map(|keys| keys.values());
     members.chain(value.as_array().into_iter().flatten())
 }
 
 impl<'a> Node<'a> {
     /// Another schema of the same document.
-    pub fn at(self, value: &'a Value) -> Node<'a> {
+    pub(crate) fn at(self, value: &'a Value) -> Node<'a> {
         Node { value, ..self }
     }
 
-    pub fn get(self, key: &str) -> Option<Node<'a>> {
+    pub(crate) fn get(self, key: &str) -> Option<Node<'a>> {
         self.value.get(key).map(|value| self.at(value))
     }
 
     /// Identifies the node.
-    pub fn address(self) -> usize {
+    pub(crate) fn address(self) -> usize {
         std::ptr::from_ref(self.value).addr()
     }
 
     /// The work of reading the keys and following `$ref`, as bytes.
-    pub fn lookup_cost(self) -> usize {
+    pub(crate) fn lookup_cost(self) -> usize {
         let reference = self.value.get("$ref").and_then(Value::as_str);
         4 * self.value.as_object().map_or(0, |keys| keys.len())
             + reference.map_or(0, |it| it.len() + self.all.imports.len())
     }
 
     /// The schema that `$ref` names.
-    pub fn target(self) -> Option<Node<'a>> {
+    pub(crate) fn target(self) -> Option<Node<'a>> {
         let reference = self.value.get("$ref")?.as_str()?;
         let (address, fragment) = reference.split_once('#').unwrap_or((reference, ""));
         let imports = self.all.imports.iter().take_while(|_| !address.is_empty());

@@ -18,7 +18,7 @@ const STRING: u8 = 16;
 const ARRAY: u8 = 32;
 const OBJECT: u8 = 64;
 const NUMBER: u8 = INTEGER | FRACTION;
-pub const ALL_TYPES: u8 = 127;
+pub(crate) const ALL_TYPES: u8 = 127;
 
 const TYPES: [(&str, u8); 7] = [
     ("null", NULL),
@@ -69,7 +69,7 @@ const STRUCTURAL: [&str; 12] = [
 ];
 
 /// Whether a schema's own keywords refuse any value.
-pub fn has_assertions(schema: &Value) -> bool {
+pub(crate) fn has_assertions(schema: &Value) -> bool {
     let asserts = |key: &String| {
         STRUCTURAL.contains(&key.as_str())
             || VERBATIM.iter().any(|(name, ..)| name == key)
@@ -79,7 +79,7 @@ pub fn has_assertions(schema: &Value) -> bool {
 }
 
 /// The types that a schema's own keywords allow.
-pub fn types_of(schema: &Value) -> u8 {
+pub(crate) fn types_of(schema: &Value) -> u8 {
     let named = |name: &Value| TYPES.iter().find(|(it, _)| name == it).map_or(0, |(_, bits)| *bits);
     let declared = match schema.get("type") {
         None if *schema == false => 0,
@@ -146,7 +146,7 @@ fn size(value: &Value) -> usize {
 
 impl Check<'_> {
     /// `types` are those that the writer's value may have.
-    pub fn keywords(&mut self, reader: Node<'_>, writer: Node<'_>, types: u8) -> bool {
+    pub(crate) fn keywords(&mut self, reader: Node<'_>, writer: Node<'_>, types: u8) -> bool {
         let (new, old) = (reader.value, writer.value);
         if let Some(allowed) = values_of(new) {
             self.steps.take_bytes(allowed.iter().map(size).sum());

@@ -8,7 +8,7 @@ use serde_json::Value;
 const MAX_SEGMENTS: usize = 8;
 
 #[derive(Default)]
-pub struct Labels {
+pub(crate) struct Labels {
     /// Each object or array below the root: the step to its parent, and its key or index there.
     steps: Vec<(Option<usize>, String)>,
     /// The last step to the first schema with an id, the end of an id, or `#anchor`.
@@ -16,7 +16,7 @@ pub struct Labels {
 }
 
 impl Labels {
-    pub fn of(document: &Value) -> Labels {
+    pub(crate) fn of(document: &Value) -> Labels {
         let mut labels = Labels::default();
         labels.add(document, None);
         labels
@@ -43,7 +43,7 @@ impl Labels {
         }
     }
 
-    pub fn find<'a>(&self, document: &'a Value, label: &str) -> Option<&'a Value> {
+    pub(crate) fn find<'a>(&self, document: &'a Value, label: &str) -> Option<&'a Value> {
         self.follow(document, *self.places.get(label)?)
     }
 

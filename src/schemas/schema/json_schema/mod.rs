@@ -37,7 +37,7 @@ const MAX_PROPERTY_PATTERNS: usize = 200;
 /// The levels of a record or schema that any stack has room for.
 const SHALLOW: usize = 6;
 
-pub struct JsonSchema {
+pub(crate) struct JsonSchema {
     text: String,
     documents: Documents,
     /// Only a producer needs it, and its patterns may be costly.
@@ -45,7 +45,7 @@ pub struct JsonSchema {
 }
 
 impl JsonSchema {
-    pub fn parse(text: &str, imports: &[Import]) -> Result<JsonSchema, InvalidSchema> {
+    pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<JsonSchema, InvalidSchema> {
         let import = |it: &Import| Ok((it.name.clone(), schema_value(Format::Json, &it.text)?));
         let documents = Documents {
             own: Box::new(schema_value(Format::Json, text)?),
@@ -60,7 +60,7 @@ impl JsonSchema {
         Ok(JsonSchema { text: text.to_owned(), documents, validator: OnceLock::new() })
     }
 
-    pub fn canonical(&self, normalize: bool) -> String {
+    pub(crate) fn canonical(&self, normalize: bool) -> String {
         let (text, mut out) = (self.text.as_bytes(), Vec::new());
         let written = match normalize {
             true => Json::parse(text).map(|json| json.write_sorted(&mut out)),
@@ -69,15 +69,19 @@ impl JsonSchema {
         written.map_or_else(|_| self.text.clone(), |()| String::from_utf8_lossy(&out).into_owned())
     }
 
-    pub fn title(&self) -> Option<&str> {
+    pub(crate) fn title(&self) -> Option<&str> {
         self.documents.own.get("title")?.as_str()
     }
 
-    pub fn incompatibilities(&self, writer: &JsonSchema, steps: Steps<'_>) -> Vec<Incompatibility> {
+    pub(crate) fn incompatibilities(
+        &self,
+        writer: &JsonSchema,
+        steps: Steps<'_>,
+    ) -> Vec<Incompatibility> {
         compatibility::check(self.documents.root(), writer.documents.root(), steps)
     }
 
-    pub fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+    pub(crate) fn encode(&self, json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
         let validator = self
             .validator
             .get_or_init(|| on_large_stack(|| compile(&self.documents, true, &mut |_| ())));

@@ -14,7 +14,7 @@ use super::documents::{Documents, Node};
 use super::prepare::NAMED;
 
 /// The pointer to the schema itself in the result of [`flatten`].
-pub const ROOT: &str = "/definitions/0";
+pub(crate) const ROOT: &str = "/definitions/0";
 
 /// The keywords with a schema, or with an array of them.
 #[rustfmt::skip]
@@ -23,13 +23,13 @@ const APPLYING: [&str; 15] = [
     "unevaluatedItems", "contains", "additionalProperties", "unevaluatedProperties", "propertyNames",
 ];
 
-pub fn draft_of(document: &Value) -> Draft {
+pub(crate) fn draft_of(document: &Value) -> Draft {
     document["$schema"].as_str().and_then(Draft::from_url).unwrap_or(Draft::V7)
 }
 
 /// Merges the documents into an equivalent one without ids. `None` if they mix drafts, or if the
 /// meaning of a reference depends on the way to it.
-pub fn flatten(all: &Documents) -> Option<Value> {
+pub(crate) fn flatten(all: &Documents) -> Option<Value> {
     let mut documents = all.imports.iter().map(|(_, it)| it).chain([&*all.own]);
     documents
         .all(|it| draft_of(it) == draft_of(&all.own) && !has_scopes(it, false))
@@ -101,7 +101,7 @@ impl<'a> Targets<'a> {
 
 /// The pointers to the subschemas of a flattened document, each after those that it needs. One
 /// member of a cycle brings all others with it, so cycles come last.
-pub fn order(flat: &Value) -> Vec<String> {
+pub(crate) fn order(flat: &Value) -> Vec<String> {
     // Whether each visited subschema leads to a cycle; true while it is open.
     let mut cyclic: HashMap<String, bool> = HashMap::new();
     let mut open = vec![(ROOT.to_owned(), &flat["definitions"]["0"], false)];

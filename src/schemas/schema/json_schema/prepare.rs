@@ -6,16 +6,16 @@ use boon::{Compiler, Draft, Schemas};
 use serde_json::{Map, Value, json};
 
 /// boon translates a pattern in quadratic time.
-pub const MAX_PATTERN_BYTES: usize = 4000;
+pub(crate) const MAX_PATTERN_BYTES: usize = 4000;
 
 /// The keywords whose members have names of the author's choice.
-pub const NAMED: [&str; 6] =
+pub(crate) const NAMED: [&str; 6] =
     ["properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas"];
 /// The keywords whose values are no schemas.
-pub const DATA: [&str; 4] = ["const", "enum", "default", "examples"];
+pub(crate) const DATA: [&str; 4] = ["const", "enum", "default", "examples"];
 
 #[derive(Default)]
-pub struct Preparation {
+pub(crate) struct Preparation {
     with_patterns: bool,
     pub property_patterns: usize,
     pub subschemas: usize,
@@ -25,11 +25,11 @@ pub struct Preparation {
 }
 
 impl Preparation {
-    pub fn new(with_patterns: bool) -> Preparation {
+    pub(crate) fn new(with_patterns: bool) -> Preparation {
         Preparation { with_patterns, ..Preparation::default() }
     }
 
-    pub fn document(&mut self, document: &Value) -> Value {
+    pub(crate) fn document(&mut self, document: &Value) -> Value {
         let mut document = document.clone();
         self.ids.clear();
         self.schema(&mut document);
@@ -97,7 +97,7 @@ impl Preparation {
 }
 
 /// The bytes of the paths to all values. boon keeps a path for each subschema and for each error.
-pub fn path_bytes(value: &Value, outer: usize) -> usize {
+pub(crate) fn path_bytes(value: &Value, outer: usize) -> usize {
     const LEVEL: usize = 32;
     outer
         + match value {

@@ -19,7 +19,7 @@ const MAX_SEARCHED_VALUES: usize = 20_000_000;
 
 /// Checks the files of one schema.
 #[derive(Default)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     enum_defaults: usize,
     largest_enum: usize,
 }
@@ -78,7 +78,7 @@ fn check_ranges(ranges: Vec<(i32, i32)>) -> Result<(), InvalidSchema> {
 }
 
 impl Bounds {
-    pub fn check(&mut self, file: &FileDescriptorProto) -> Result<(), InvalidSchema> {
+    pub(crate) fn check(&mut self, file: &FileDescriptorProto) -> Result<(), InvalidSchema> {
         if !matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3" | "editions")) {
             return Err(invalid(format!("the syntax {:?} is unknown", file.syntax())));
         }
@@ -132,7 +132,7 @@ impl Bounds {
 }
 
 /// The parser of options recurses without a limit, on brackets and on the dots of a name.
-pub fn is_too_deep(text: &str) -> bool {
+pub(crate) fn is_too_deep(text: &str) -> bool {
     let (mut rest, mut depth, mut dots) = (text.as_bytes(), 0usize, 0);
     let skip_past = |rest: &mut &[u8], end: &[u8]| {
         *rest = memchr::memmem::find(rest, end).map_or(&[], |at| &rest[at + end.len()..]);

@@ -70,7 +70,7 @@ fn path(package: &str, file: &str) -> String {
     format!("{}/{file}.proto", package.replace('.', "/"))
 }
 
-pub fn source(name: &str) -> Option<String> {
+pub(crate) fn source(name: &str) -> Option<String> {
     let (package, _, imports, declarations) =
         FILES.iter().find(|(package, file, ..)| path(package, file) == name)?;
     let imports = imports.iter().map(|file| format!("import \"google/protobuf/{file}.proto\";"));

@@ -12,7 +12,7 @@ use crate::Incompatibility;
 use crate::budget::Steps;
 use crate::limits::MAX_REASONS;
 
-pub fn check(
+pub(crate) fn check(
     reader: &FileDescriptor,
     writer: &FileDescriptor,
     mut steps: Steps<'_>,

@@ -26,7 +26,7 @@ const MAX_SOURCE_BYTES: usize = 64 << 10;
 
 /// The treatment of custom options.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Options {
+pub(crate) enum Options {
     /// The imports define them.
     Imported,
     /// Kafka Connect uses those of [`META`] without importing it.
@@ -34,7 +34,7 @@ pub enum Options {
     Dropped,
 }
 
-pub fn file(
+pub(crate) fn file(
     text: &str,
     imports: &[Import],
     options: Options,
@@ -91,7 +91,7 @@ pub fn imported_paths(text: &str) -> Result<Vec<String>, InvalidSchema> {
 }
 
 /// The `FileDescriptorProto` with its custom options, but without the positions in the text.
-pub fn without_positions(file: &FileDescriptor, edition: Option<&Edition>) -> Vec<u8> {
+pub(crate) fn without_positions(file: &FileDescriptor, edition: Option<&Edition>) -> Vec<u8> {
     let whole = file.encode_to_vec();
     let Ok(mut message) = descriptor(&whole) else { return whole };
     message.clear_field_by_name("source_code_info");
@@ -120,7 +120,7 @@ fn built_in_file(name: &str) -> Result<File, protox::Error> {
     }
 }
 
-pub fn invalid(fault: impl std::fmt::Display) -> InvalidSchema {
+pub(crate) fn invalid(fault: impl std::fmt::Display) -> InvalidSchema {
     InvalidSchema::syntax(Format::Protobuf, fault)
 }
 

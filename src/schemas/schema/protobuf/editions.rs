@@ -2,7 +2,7 @@
 //! editions.
 
 /// The words, strings and signs of a text, each with the space and comments before it.
-pub fn tokens(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn tokens(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
     std::iter::from_fn(move || {
         let mut start = rest.trim_start();
         while let Some((open, close)) =
@@ -31,13 +31,13 @@ pub fn tokens(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// The edition that a file declares.
-pub fn of(text: &str) -> Option<&str> {
+pub(crate) fn of(text: &str) -> Option<&str> {
     let mut tokens = tokens(text).map(|(_, token)| token);
     (tokens.next()? == "edition").then_some(tokens.nth(1)?.trim_matches(['"', '\'']))
 }
 
 /// Keeps the lines. [`Edition::extract`](super::features::Edition::extract) completes the parsed result.
-pub fn as_proto2(text: &str) -> String {
+pub(crate) fn as_proto2(text: &str) -> String {
     const NO_LABEL: [&str; 11] = [
         "message",
         "enum",
@@ -98,7 +98,7 @@ pub fn as_proto2(text: &str) -> String {
 }
 
 /// Whether [`as_proto2`] drops a part of the text.
-pub fn is_lossy(text: &str) -> bool {
+pub(crate) fn is_lossy(text: &str) -> bool {
     let words = || tokens(text).map(|(_, token)| token);
     of(text).is_some()
         && words().zip(words().skip(1)).any(|pair| {

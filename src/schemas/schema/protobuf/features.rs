@@ -27,12 +27,12 @@ const REPETITION: usize = 2;
 const NESTING: usize = 4;
 
 /// With their numbers in a descriptor.
-pub const EDITIONS: [(&str, i32); 2] = [("2023", 1000), ("2024", 1001)];
+pub(crate) const EDITIONS: [(&str, i32); 2] = [("2023", 1000), ("2024", 1001)];
 
 /// The number of each feature's value; 0 if it is not set.
 type FeatureSet = [u8; FEATURES.len()];
 
-pub struct Edition {
+pub(crate) struct Edition {
     pub name: &'static str,
     number: i32,
     /// By the full name of a declaration; the file has the empty name.
@@ -71,11 +71,11 @@ fn visit(outer: &mut DynamicMessage, name: &str, with: &mut dyn FnMut(&str, &mut
 }
 
 /// The number of the edition that a descriptor declares.
-pub fn declared(file: &DynamicMessage) -> Option<i32> {
+pub(crate) fn declared(file: &DynamicMessage) -> Option<i32> {
     constant(file, "edition")
 }
 
-pub fn is_feature(option: &UninterpretedOption) -> bool {
+pub(crate) fn is_feature(option: &UninterpretedOption) -> bool {
     option.name.first().is_some_and(|it| it.name_part == "features")
 }
 
@@ -126,7 +126,10 @@ fn take_features(declaration: &mut DynamicMessage) -> Option<(FeatureSet, bool)>
 
 impl Edition {
     /// Leaves `file` as proto2. `edition` is one of [`EDITIONS`].
-    pub fn extract(file: &mut DynamicMessage, (name, number): (&'static str, i32)) -> Edition {
+    pub(crate) fn extract(
+        file: &mut DynamicMessage,
+        (name, number): (&'static str, i32),
+    ) -> Edition {
         let (mut features, mut entries) = (HashMap::new(), HashSet::new());
         file.clear_field_by_name("edition");
         file.clear_field_by_name("syntax");
@@ -181,7 +184,7 @@ impl Edition {
     }
 
     /// The reverse of [`Edition::extract`].
-    pub fn restore(&self, file: &mut DynamicMessage) {
+    pub(crate) fn restore(&self, file: &mut DynamicMessage) {
         file.set_field_by_name("syntax", Value::String("editions".to_owned()));
         file.set_field_by_name("edition", Value::EnumNumber(self.number));
         visit(file, "", &mut |name, it| {
@@ -207,7 +210,7 @@ impl Edition {
     }
 
     /// The features of a declaration as options in a text.
-    pub fn assignments(&self, name: &str) -> Vec<String> {
+    pub(crate) fn assignments(&self, name: &str) -> Vec<String> {
         let one =
             |at: usize| Some(format!("features.{} = {}", FEATURES[at].0, self.value(name, at)?));
         (0..FEATURES.len()).filter_map(one).collect()

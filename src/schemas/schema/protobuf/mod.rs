@@ -38,7 +38,7 @@ const AS_JSON: SerializeOptions = SerializeOptions::new()
     .use_proto_field_name(true)
     .skip_default_fields(false);
 
-pub struct ProtobufSchema {
+pub(crate) struct ProtobufSchema {
     file: FileDescriptor,
     edition: Option<Edition>,
     /// The text, if it has parts that `file` lacks, such as undefined options.
@@ -47,7 +47,7 @@ pub struct ProtobufSchema {
 }
 
 impl ProtobufSchema {
-    pub fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, InvalidSchema> {
+    pub(crate) fn parse(text: &str, imports: &[Import]) -> Result<ProtobufSchema, InvalidSchema> {
         let with = |options| {
             let verbatim = (options == Options::Dropped || editions::is_lossy(text))
                 .then(|| text.trim().to_owned());
@@ -67,7 +67,7 @@ impl ProtobufSchema {
         })
     }
 
-    pub fn canonical(&self, normalize: bool) -> String {
+    pub(crate) fn canonical(&self, normalize: bool) -> String {
         self.verbatim.clone().unwrap_or_else(|| {
             print::file(
                 &self.file,
@@ -77,16 +77,16 @@ impl ProtobufSchema {
         })
     }
 
-    pub fn with_implied_maps(&self) -> Option<String> {
+    pub(crate) fn with_implied_maps(&self) -> Option<String> {
         let print = || print::file(&self.file, self.edition.as_ref(), Layout::ImpliedMaps);
         self.verbatim.is_none().then(print)
     }
 
-    pub fn serialized(&self) -> String {
+    pub(crate) fn serialized(&self) -> String {
         STANDARD.encode(compile::without_positions(&self.file, self.edition.as_ref()))
     }
 
-    pub fn incompatibilities(
+    pub(crate) fn incompatibilities(
         &self,
         writer: &ProtobufSchema,
         steps: Steps<'_>,
@@ -94,12 +94,12 @@ impl ProtobufSchema {
         compatibility::check(&self.file, &writer.file, steps)
     }
 
-    pub fn field_names(&self) -> Vec<String> {
+    pub(crate) fn field_names(&self) -> Vec<String> {
         let messages = self.file.file_descriptor_proto().message_type.iter();
         messages.flat_map(|it| &it.field).map(|field| field.name().to_owned()).collect()
     }
 
-    pub fn message(&self, path: &[usize]) -> Result<MessageDescriptor, Mismatch> {
+    pub(crate) fn message(&self, path: &[usize]) -> Result<MessageDescriptor, Mismatch> {
         let find = || {
             let (first, nested) = path.split_first()?;
             let top = self.file.messages().nth(*first)?;
@@ -109,7 +109,7 @@ impl ProtobufSchema {
     }
 
     /// `name` may lack the package, or the enclosing messages, if it stays unambiguous.
-    pub fn message_path(&self, name: Option<&str>) -> Result<Vec<usize>, Mismatch> {
+    pub(crate) fn message_path(&self, name: Option<&str>) -> Result<Vec<usize>, Mismatch> {
         let mut all: Vec<_> =
             self.file.messages().zip(0..).map(|(it, at)| (it, vec![at])).collect();
         let mut next = 0;
@@ -134,7 +134,12 @@ impl ProtobufSchema {
         }
     }
 
-    pub fn decode(&self, path: &[usize], bytes: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+    pub(crate) fn decode(
+        &self,
+        path: &[usize],
+        bytes: &[u8],
+        out: &mut Vec<u8>,
+    ) -> Result<(), Mismatch> {
         let message = DynamicMessage::decode(self.message(path)?, bytes).map_err(|error| {
             let text = error.to_string().replace("buffer underflow", "the data ends too early");
             Mismatch::new(text.trim_start_matches("failed to decode Protobuf message: "))
@@ -153,7 +158,12 @@ impl ProtobufSchema {
         }
     }
 
-    pub fn encode(&self, path: &[usize], json: &[u8], out: &mut Vec<u8>) -> Result<(), Mismatch> {
+    pub(crate) fn encode(
+        &self,
+        path: &[usize],
+        json: &[u8],
+        out: &mut Vec<u8>,
+    ) -> Result<(), Mismatch> {
         // On one line, the column of an error is its position.
         let mut line = Vec::with_capacity(json.len());
         json::append_compact(json, &mut line)?;

@@ -25,7 +25,7 @@ const ANY: &str = "google.protobuf.Any";
 
 /// The limits for printing a message.
 #[derive(Clone, Copy)]
-pub struct Room {
+pub(crate) struct Room {
     /// The `Any`s around the message.
     pub anys: usize,
     /// Printing stops once the output is longer.
@@ -59,7 +59,7 @@ fn packed_type(any: &MessageDescriptor, url: &str) -> Option<MessageDescriptor> 
 }
 
 /// The well-known type whose JSON an `Any` has under the name `value`.
-pub fn packed_in(any: &MessageDescriptor, json: &Json<'_>) -> Option<MessageDescriptor> {
+pub(crate) fn packed_in(any: &MessageDescriptor, json: &Json<'_>) -> Option<MessageDescriptor> {
     let (ANY, Json::Object(members)) = (any.full_name(), json) else { return None };
     let (_, Json::String(url)) = members.iter().find(|it| it.0 == "@type")? else { return None };
     packed_type(any, url).filter(is_well_known)
@@ -111,7 +111,7 @@ fn write_mapped(message: &DynamicMessage, room: Room, out: &mut Vec<u8>) -> bool
     out.len() > room.end || written.map_err(|_| out.truncate(start)).is_ok()
 }
 
-pub fn write(mut message: DynamicMessage, mut room: Room, out: &mut Vec<u8>) {
+pub(crate) fn write(mut message: DynamicMessage, mut room: Room, out: &mut Vec<u8>) {
     if out.len() > room.end || write_mapped(&message, room, out) {
         return;
     }
@@ -231,12 +231,15 @@ fn parse_key(map: &FieldDescriptor, text: &str) -> Option<MapKey> {
 }
 
 /// Whether the name of a field is the `json_name` of another, which the mapping would prefer.
-pub fn is_shadowed(field: &FieldDescriptor) -> bool {
+pub(crate) fn is_shadowed(field: &FieldDescriptor) -> bool {
     field.parent_message().get_field_by_json_name(field.name()).is_some_and(|it| it != *field)
 }
 
 /// The reverse of [`write`].
-pub fn read(descriptor: &MessageDescriptor, json: &Json<'_>) -> Result<DynamicMessage, Mismatch> {
+pub(crate) fn read(
+    descriptor: &MessageDescriptor,
+    json: &Json<'_>,
+) -> Result<DynamicMessage, Mismatch> {
     let mapped = |json: &Json<'_>| {
         let mut line = Vec::new();
         json.write_sorted(&mut line);

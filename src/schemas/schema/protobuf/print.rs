@@ -16,7 +16,7 @@ use klog_base::Order as _;
 const MAX_FIELD_NUMBER: i64 = (1 << 29) - 1;
 
 #[derive(Clone, Copy, PartialEq)]
-pub enum Layout {
+pub(crate) enum Layout {
     Kept,
     /// Sorts imports, and fields by number.
     Sorted,
@@ -24,7 +24,7 @@ pub enum Layout {
     ImpliedMaps,
 }
 
-pub fn file(file: &FileDescriptor, edition: Option<&Edition>, layout: Layout) -> String {
+pub(crate) fn file(file: &FileDescriptor, edition: Option<&Edition>, layout: Layout) -> String {
     let (normalize, implies_maps) = (layout != Layout::Kept, layout == Layout::ImpliedMaps);
     let is_proto3 = file.syntax() == Syntax::Proto3;
     let mut text = Text {
@@ -304,7 +304,7 @@ impl Text<'_> {
     }
 }
 
-pub fn type_name(kind: &Kind) -> String {
+pub(crate) fn type_name(kind: &Kind) -> String {
     match kind {
         Kind::Message(message) => format!(".{}", message.full_name()),
         Kind::Enum(enumeration) => format!(".{}", enumeration.full_name()),

@@ -24,7 +24,7 @@ pub struct Transactional {
 
 /// The batches of a transaction, as (first offset, last offset).
 #[derive(Clone, Default, Debug)]
-pub struct Transaction {
+pub(crate) struct Transaction {
     batches: Vec<(i64, i64)>,
 }
 
@@ -47,13 +47,13 @@ impl Transaction {
 /// Transactions according to the batches: the open one of each producer, and the aborted ones by
 /// offset of the marker and producer id.
 #[derive(Clone, Default, Debug)]
-pub struct TxnOutcomes {
+pub(crate) struct TxnOutcomes {
     open: BTreeMap<i64, Transaction>,
     aborted: BTreeMap<(i64, i64), Transaction>,
 }
 
 impl TxnOutcomes {
-    pub fn by<'a>(stored: impl IntoIterator<Item = &'a StoredBatch>) -> TxnOutcomes {
+    pub(crate) fn by<'a>(stored: impl IntoIterator<Item = &'a StoredBatch>) -> TxnOutcomes {
         let mut out = TxnOutcomes::default();
         for stored in stored {
             let (batch, header) = (&stored.batch, stored.batch.header());
@@ -83,7 +83,7 @@ impl TxnOutcomes {
 }
 
 /// Fetches all batches from `from` on as a broker does for a consumer of committed records.
-pub fn aborted_from(log: &mut Log, from: i64) -> Result<Vec<AbortedTxn>, ReadError> {
+pub(crate) fn aborted_from(log: &mut Log, from: i64) -> Result<Vec<AbortedTxn>, ReadError> {
     log.read(|log| {
         let slice = log.slice(Offset::new(from), log.end(), usize::MAX, true)?;
         slice.and_then(|slice| log.aborted(Offset::new(from), &slice))
@@ -326,7 +326,7 @@ fn assert_aborted(from: i64, found: &[AbortedTxn], outcomes: &TxnOutcomes, start
 }
 
 /// The aborted transactions that a fetch gets right after a start, before all data is checked.
-pub fn early(log: &mut Log, now: Millis) -> Result<Vec<(i64, Vec<AbortedTxn>)>, ReadError> {
+pub(crate) fn early(log: &mut Log, now: Millis) -> Result<Vec<(i64, Vec<AbortedTxn>)>, ReadError> {
     let (start, end) = (log.start().get(), log.end().get());
     let from = start + (now.0 % (end - start + 1)).max(0);
     let found = aborted_from(log, from)?;

@@ -95,7 +95,7 @@ impl Ambush {
 }
 
 impl Node {
-    pub fn ambush(&mut self, moment: Option<Moment>, shared: &mut Shared) {
+    pub(crate) fn ambush(&mut self, moment: Option<Moment>, shared: &mut Shared) {
         let Some(moment) = moment else { return };
         for at in 0..shared.settings.ambushes.len() {
             let ambush = shared.settings.ambushes[at];
@@ -124,7 +124,7 @@ impl Node {
     }
 
     /// Cuts the power for a short time.
-    pub fn restart(&mut self, shared: &mut Shared) {
+    pub(crate) fn restart(&mut self, shared: &mut Shared) {
         self.stop(true, shared);
         let down_ms = shared.rng.pick(&[0, 0, 5, 100]);
         shared.simulation.after(down_ms, Event::Start(self.id));

@@ -14,7 +14,7 @@ use super::disk::{Batch, Snapshot};
 use super::settings::{Sabotage, Settings};
 
 /// The sender of a request: node, run and number.
-pub type Sender = (NodeId, u64, RequestId);
+pub(crate) type Sender = (NodeId, u64, RequestId);
 
 #[derive(Clone, Debug)]
 pub enum Event {

@@ -18,7 +18,7 @@ pub struct Batch {
     pub control: Vec<(Offset, ControlRecord)>,
 }
 
-pub type Log = Vec<Rc<Batch>>;
+pub(crate) type Log = Vec<Rc<Batch>>;
 
 #[derive(Clone, Debug)]
 pub struct Snapshot {
@@ -27,7 +27,7 @@ pub struct Snapshot {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Disk {
+pub(crate) struct Disk {
     pub quorum_state: Option<Vec<u8>>,
     /// Oldest first. The log begins at the first one, or at 0.
     pub snapshots: Vec<Snapshot>,
@@ -42,22 +42,22 @@ pub struct Disk {
 }
 
 impl Disk {
-    pub fn end(&self) -> Offset {
+    pub(crate) fn end(&self) -> Offset {
         self.log.last().map_or(self.start, |batch| batch.end)
     }
 
-    pub fn sync(&mut self, log: Log) {
+    pub(crate) fn sync(&mut self, log: Log) {
         self.synced = log;
         self.synced.retain(|batch| batch.end > self.start);
     }
 
-    pub fn truncate(&mut self, end: Offset) {
+    pub(crate) fn truncate(&mut self, end: Offset) {
         self.log.retain(|batch| batch.end <= end);
         assert_eq!(self.end(), end, "logs are cut between batches");
     }
 
     /// Lets an empty log begin at the end of a snapshot.
-    pub fn install(&mut self, snapshot: Snapshot) {
+    pub(crate) fn install(&mut self, snapshot: Snapshot) {
         self.start = snapshot.id.offset;
         self.snapshots = vec![snapshot];
         self.log.clear();
@@ -65,7 +65,7 @@ impl Disk {
     }
 
     /// Deletes the log and the snapshots before a snapshot of this node.
-    pub fn delete_before(&mut self, id: LogEnd) {
+    pub(crate) fn delete_before(&mut self, id: LogEnd) {
         self.start = id.offset;
         self.snapshots.retain(|snapshot| snapshot.id >= id);
         self.log.retain(|batch| batch.end > id.offset);
@@ -73,7 +73,7 @@ impl Disk {
     }
 
     /// Keeps a part of what was written since the last sync, or undoes a truncation.
-    pub fn cut_power(&mut self, rng: &mut Rng) {
+    pub(crate) fn cut_power(&mut self, rng: &mut Rng) {
         if rng.chance(600) {
             return self.log.clone_from(&self.synced);
         }
@@ -82,18 +82,18 @@ impl Disk {
     }
 
     /// The content of `quorum-state`.
-    pub fn election(&self) -> Option<ElectionState> {
+    pub(crate) fn election(&self) -> Option<ElectionState> {
         self.quorum_state.as_deref().map(|json| ElectionState::parse(json).unwrap())
     }
 
     /// Whether a power cut leaves this batch.
-    pub fn has_durably(&self, batch: &Rc<Batch>) -> bool {
+    pub(crate) fn has_durably(&self, batch: &Rc<Batch>) -> bool {
         self.snapshots.iter().any(|snapshot| snapshot.id.offset >= batch.end)
             || self.synced.iter().rev().any(|other| Rc::ptr_eq(other, batch))
     }
 
     /// Recovers the log and reads what the state machine starts with.
-    pub fn open(&mut self, formatted: &[ControlRecord], configured: Vec<Voter>) -> Stored {
+    pub(crate) fn open(&mut self, formatted: &[ControlRecord], configured: Vec<Voter>) -> Stored {
         let newest = self.snapshots.last().cloned();
         if let Some(newest) = newest.clone().filter(|newest| newest.id.offset > self.end()) {
             self.install(newest);

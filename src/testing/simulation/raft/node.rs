@@ -19,7 +19,7 @@ use super::settings::Sabotage;
 const LISTENER: &str = "CONTROLLER";
 
 /// The entry of a node among the voters. With each new disk, the node is another voter.
-pub fn voter(id: NodeId, disk_number: u8) -> Voter {
+pub(crate) fn voter(id: NodeId, disk_number: u8) -> Voter {
     let endpoints = vec![(LISTENER.to_owned(), "node".to_owned(), id as u16)];
     let mut directory_id = TopicId([id as u8; 16]);
     directory_id.0[0] = disk_number;
@@ -27,7 +27,7 @@ pub fn voter(id: NodeId, disk_number: u8) -> Voter {
 }
 
 /// A running process.
-pub struct Process {
+pub(crate) struct Process {
     pub run: u64,
     pub raft: Raft,
     /// The senders of the requests that have no answer yet, and their candidates.
@@ -47,7 +47,7 @@ pub struct Process {
     pub removed_voters: Option<ControlRecord>,
 }
 
-pub struct Node {
+pub(crate) struct Node {
     pub id: NodeId,
     pub disk: Disk,
     disk_number: u8,
@@ -63,7 +63,7 @@ pub struct Node {
 }
 
 impl Node {
-    pub fn new(id: NodeId) -> Node {
+    pub(crate) fn new(id: NodeId) -> Node {
         let epoch = LeaderEpoch::ZERO;
         Node {
             id,
@@ -78,12 +78,12 @@ impl Node {
         }
     }
 
-    pub fn voter(&self) -> Voter {
+    pub(crate) fn voter(&self) -> Voter {
         voter(self.id, self.disk_number)
     }
 
     /// Ends the process and installs an empty disk.
-    pub fn replace_disk(&mut self, shared: &mut Shared) {
+    pub(crate) fn replace_disk(&mut self, shared: &mut Shared) {
         self.stop(true, shared);
         self.disk = Disk::default();
         self.disk.is_rejoining = !shared.has(Sabotage::TrustEmptyDisks);
@@ -93,7 +93,7 @@ impl Node {
     }
 
     /// Ends the process and restores the backup, if there is one.
-    pub fn restore_disk(&mut self, shared: &mut Shared) {
+    pub(crate) fn restore_disk(&mut self, shared: &mut Shared) {
         let Some(backup) = self.backup.take() else { return };
         self.stop(true, shared);
         (self.disk, self.was_restored) = (backup, true);
@@ -102,17 +102,17 @@ impl Node {
         shared.count("restored disks");
     }
 
-    pub fn has_new_disk(&self) -> bool {
+    pub(crate) fn has_new_disk(&self) -> bool {
         self.disk_number > 1
     }
 
     /// The control records with which the disk was formatted.
-    pub fn formatted<'a>(&self, shared: &'a Shared) -> &'a [ControlRecord] {
+    pub(crate) fn formatted<'a>(&self, shared: &'a Shared) -> &'a [ControlRecord] {
         let is_first = self.id <= shared.settings.voters && self.disk_number == 1;
         if is_first { &shared.formatted } else { &[] }
     }
 
-    pub fn start(&mut self, shared: &mut Shared) {
+    pub(crate) fn start(&mut self, shared: &mut Shared) {
         if self.process.is_some() || shared.simulation.now_ms() < self.down_until {
             return;
         }
@@ -160,7 +160,7 @@ impl Node {
     }
 
     /// Ends the process. The page cache remains, unless the power fails.
-    pub fn stop(&mut self, power_cut: bool, shared: &mut Shared) {
+    pub(crate) fn stop(&mut self, power_cut: bool, shared: &mut Shared) {
         let Some(process) = self.process.take() else { return };
         for (from, _) in process.callers.into_values() {
             shared.break_connection(self.id, from);
@@ -178,7 +178,7 @@ impl Node {
         shared.trace(|| format!("{} stops, power cut: {power_cut}", self.id));
     }
 
-    pub fn receive(&mut self, from: Sender, request: Request, shared: &mut Shared) {
+    pub(crate) fn receive(&mut self, from: Sender, request: Request, shared: &mut Shared) {
         let Some(process) = &mut self.process else { return };
         if request == Request::ApiVersions {
             let (to, run, id) = from;
@@ -203,7 +203,7 @@ impl Node {
         self.step(Input::Request { caller, request }, shared);
     }
 
-    pub fn append_data(&mut self, records: i64, shared: &mut Shared) {
+    pub(crate) fn append_data(&mut self, records: i64, shared: &mut Shared) {
         let Some(process) = &self.process else { return };
         if process.raft.leader().is_some() {
             let appended = self.append(records, |_| Vec::new());
@@ -211,7 +211,7 @@ impl Node {
         }
     }
 
-    pub fn flushed(&mut self, shared: &mut Shared) {
+    pub(crate) fn flushed(&mut self, shared: &mut Shared) {
         let Some(process) = &mut self.process else { return };
         let flushed = std::mem::take(&mut process.flushing);
         let end = flushed.last().map_or(Offset::ZERO, |batch| batch.end);
@@ -223,7 +223,7 @@ impl Node {
         self.step(Input::Flushed, shared);
     }
 
-    pub fn wake(&mut self, shared: &mut Shared) {
+    pub(crate) fn wake(&mut self, shared: &mut Shared) {
         if let Some(process) = &mut self.process {
             process.wakes_at = i64::MAX;
             self.step(Input::Time, shared);
@@ -231,7 +231,7 @@ impl Node {
     }
 
     /// Handles an input, and what follows from its effects.
-    pub fn step(&mut self, input: Input, shared: &mut Shared) {
+    pub(crate) fn step(&mut self, input: Input, shared: &mut Shared) {
         let now = shared.simulation.now_ms();
         let mut inputs = VecDeque::from([input]);
         let mut may_change_voters = false;

@@ -9,7 +9,7 @@ use super::node::{Node, Process};
 use super::settings::Sabotage;
 
 /// Changes what the state machine learns.
-pub fn spoil_input(process: &mut Process, input: &mut Input) {
+pub(crate) fn spoil_input(process: &mut Process, input: &mut Input) {
     if let Input::Appended(batches) = input
         && let Some(first) = batches.first_mut()
         && let Some(voters) = process.removed_voters.take()
@@ -19,7 +19,7 @@ pub fn spoil_input(process: &mut Process, input: &mut Input) {
 }
 
 /// Changes what the state machine wants.
-pub fn spoil_effects(process: &Process, effects: &mut Vec<Effect>, shared: &Shared) {
+pub(crate) fn spoil_effects(process: &Process, effects: &mut Vec<Effect>, shared: &Shared) {
     if shared.has(Sabotage::AnswerBeforeSave) {
         let is_vote = |effect: &Effect| {
             matches!(
@@ -69,7 +69,7 @@ fn early_commit(process: &Process, shared: &Shared) -> Option<Offset> {
 }
 
 /// Whether a node that refuses its vote grants it nevertheless.
-pub fn grants_second_vote(process: &Process, vote: &Vote, shared: &Shared) -> bool {
+pub(crate) fn grants_second_vote(process: &Process, vote: &Vote, shared: &Shared) -> bool {
     shared.has(Sabotage::VoteTwice)
         && !vote.pre_vote
         && vote.epoch == process.raft.epoch()
@@ -79,7 +79,7 @@ pub fn grants_second_vote(process: &Process, vote: &Vote, shared: &Shared) -> bo
 
 impl Node {
     /// The voters that a truncation is about to remove, if they are to remain in office.
-    pub fn removed_voters(&self, end: Offset, shared: &Shared) -> Option<ControlRecord> {
+    pub(crate) fn removed_voters(&self, end: Offset, shared: &Shared) -> Option<ControlRecord> {
         let removed = self.disk.log.iter().filter(|batch| batch.base >= end);
         let control = removed.flat_map(|batch| &batch.control).map(|(_, record)| record);
         let mut voters = control.filter(|record| matches!(record, ControlRecord::Voters(_)));

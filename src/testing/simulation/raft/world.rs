@@ -15,7 +15,7 @@ use super::node::{self, Node};
 use super::settings::{Sabotage, Settings};
 
 /// The time with faults, and the longest time to recover from them.
-pub const FAULTY_MS: i64 = 2500;
+pub(crate) const FAULTY_MS: i64 = 2500;
 const RECOVERY_MS: i64 = 2000;
 
 pub struct World {

@@ -10,7 +10,7 @@ use klog_base::{LeaderEpoch, Offset};
 use klog_record::split_batches;
 use klog_remote::{Entry, Manifest, Pages, RemoteError, RemoteFolder, SegmentIndex};
 
-pub struct Checker {
+pub(crate) struct Checker {
     /// The partition's folder in a store that answers at once.
     folder: RemoteFolder,
     /// The batches of the current leader's history, by their last offset.
@@ -26,7 +26,7 @@ pub struct Checker {
     verified: BTreeSet<(String, i64)>,
 }
 
-pub fn broken<T>(invariant: &str, detail: impl ToString) -> Result<T, Finding> {
+pub(crate) fn broken<T>(invariant: &str, detail: impl ToString) -> Result<T, Finding> {
     Err(Finding { invariant: invariant.to_owned(), detail: detail.to_string() })
 }
 
@@ -36,7 +36,7 @@ fn read<T>(request: impl Future<Output = Result<T, RemoteError>>) -> Result<T, F
 }
 
 impl Checker {
-    pub fn new(folder: RemoteFolder) -> Checker {
+    pub(crate) fn new(folder: RemoteFolder) -> Checker {
         Checker {
             folder,
             history: BTreeMap::new(),
@@ -49,14 +49,14 @@ impl Checker {
     }
 
     /// An unclean election has begun another history at `end`.
-    pub fn lose_from(&mut self, end: Offset, epoch: LeaderEpoch) {
+    pub(crate) fn lose_from(&mut self, end: Offset, epoch: LeaderEpoch) {
         self.history.split_off(&end.get());
         self.history_since = epoch;
         self.verified.clear();
     }
 
     /// After a write of the manifest.
-    pub fn check_manifest(&mut self) -> Result<(), Finding> {
+    pub(crate) fn check_manifest(&mut self) -> Result<(), Finding> {
         let Some((manifest, _)) = read(Manifest::load(&self.folder))? else { return Ok(()) };
         let (epoch, before) = (manifest.leader_epoch, self.manifest.leader_epoch);
         if epoch < before {
@@ -101,7 +101,7 @@ impl Checker {
     }
 
     /// Before objects in this folder are deleted.
-    pub fn check_deletion(&self, name: &str) -> Result<(), Finding> {
+    pub(crate) fn check_deletion(&self, name: &str) -> Result<(), Finding> {
         match self.named.contains(name) {
             true => broken("Complete", format!("the manifest names the deleted folder {name}")),
             false => Ok(()),
@@ -109,7 +109,7 @@ impl Checker {
     }
 
     /// No local segment goes before its upload is committed.
-    pub fn check_local_start(&self, replica: usize, start: Offset) -> Result<(), Finding> {
+    pub(crate) fn check_local_start(&self, replica: usize, start: Offset) -> Result<(), Finding> {
         match self.manifest.end() {
             end if end < start => broken(
                 "NoneLost",

@@ -22,7 +22,7 @@ const BLOCK_BYTES: usize = 3000;
 
 /// The state that all replicas see.
 #[derive(Debug)]
-pub struct Shared {
+pub(crate) struct Shared {
     pub folder: RemoteFolder,
     pub rules: ArchiveRules,
     pub now: Cell<Millis>,
@@ -33,7 +33,7 @@ pub struct Shared {
     pub sweeps: Cell<bool>,
 }
 
-pub struct Replica {
+pub(crate) struct Replica {
     pub log: Rc<RefCell<Log>>,
     os: Os,
     /// The epoch in which the replica takes itself for the leader.
@@ -44,7 +44,7 @@ pub struct Replica {
 }
 
 impl Replica {
-    pub fn new(seed: u64, shared: &Rc<Shared>) -> Replica {
+    pub(crate) fn new(seed: u64, shared: &Rc<Shared>) -> Replica {
         let os = SimOs::new(seed, shared.now.get()).os();
         let tiering = TopicTiering {
             enable: true,
@@ -66,7 +66,7 @@ impl Replica {
     }
 
     /// Starts the task of a role, as after a kill: requests of the old task stay on their way.
-    pub fn assume(&mut self, leads: Option<LeaderEpoch>, shared: &Rc<Shared>) {
+    pub(crate) fn assume(&mut self, leads: Option<LeaderEpoch>, shared: &Rc<Shared>) {
         let (log, shared) = (self.log.clone(), shared.clone());
         self.leads = leads;
         self.task = match leads {

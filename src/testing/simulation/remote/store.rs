@@ -12,10 +12,10 @@ use parking_lot::Mutex;
 use klog_config::BucketUrl;
 use klog_remote::{Condition, Listing, Object, Pending, RemoteError, Store, Version};
 
-pub type Objects = BTreeMap<String, Bytes>;
+pub(crate) type Objects = BTreeMap<String, Bytes>;
 
 #[derive(Clone, Debug)]
-pub enum Operation {
+pub(crate) enum Operation {
     Get,
     Put(Bytes, Condition),
     List,
@@ -37,7 +37,7 @@ struct Mailbox {
 }
 
 #[derive(Debug)]
-pub struct Request {
+pub(crate) struct Request {
     pub url: BucketUrl,
     pub operation: Operation,
     /// Set once the store has applied the request.
@@ -52,19 +52,19 @@ fn version_of(bytes: &[u8]) -> Version {
 }
 
 impl Request {
-    pub fn is_applied(&self) -> bool {
+    pub(crate) fn is_applied(&self) -> bool {
         self.outcome.is_some()
     }
 
-    pub fn is_conflict(&self) -> bool {
+    pub(crate) fn is_conflict(&self) -> bool {
         matches!(self.outcome, Some(Err(RemoteError::Conflict { .. })))
     }
 
-    pub fn is_abandoned(&self) -> bool {
+    pub(crate) fn is_abandoned(&self) -> bool {
         self.caller.is_none()
     }
 
-    pub fn apply(&mut self, objects: &mut Objects) {
+    pub(crate) fn apply(&mut self, objects: &mut Objects) {
         let key = self.url.path();
         self.outcome = Some(match &self.operation {
             Operation::Get => {
@@ -94,7 +94,7 @@ impl Request {
     }
 
     /// Gives the caller the outcome, or a timeout.
-    pub fn answer(&mut self, is_lost: bool) {
+    pub(crate) fn answer(&mut self, is_lost: bool) {
         let timeout = || RemoteError::Store {
             action: "reach",
             url: self.url.to_string(),
@@ -108,7 +108,7 @@ impl Request {
     }
 }
 
-pub fn list(objects: &Objects, folder: &str) -> Listing {
+pub(crate) fn list(objects: &Objects, folder: &str) -> Listing {
     let prefix = format!("{folder}/");
     let below = objects.range(prefix.clone()..).map_while(|(key, _)| key.strip_prefix(&prefix));
     let (mut listing, mut folders) = (Listing::default(), BTreeSet::new());
@@ -122,7 +122,7 @@ pub fn list(objects: &Objects, folder: &str) -> Listing {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct SimStore {
+pub(crate) struct SimStore {
     pub objects: Arc<Mutex<Objects>>,
     /// `None`: each request is applied and answered at once.
     pub queue: Option<Arc<Mutex<Vec<Request>>>>,

@@ -301,7 +301,7 @@ fn newest_values<'a>(
 }
 
 /// The batches of a log in a range of offsets; `None` if the power is off.
-pub fn batches(log: &Log, from: Offset, to: Offset) -> Option<Vec<Batch>> {
+pub(crate) fn batches(log: &Log, from: Offset, to: Offset) -> Option<Vec<Batch>> {
     let slice = log.slice(from, to, usize::MAX, true).ok()?.data().expect("all data is checked");
     let mut found = Vec::new();
     for part in &slice.slices {
@@ -312,7 +312,7 @@ pub fn batches(log: &Log, from: Offset, to: Offset) -> Option<Vec<Batch>> {
 }
 
 /// The client and number of each record, from its value: `client:number:padding`.
-pub fn counters(batch: &Batch) -> Vec<(usize, u64)> {
+pub(crate) fn counters(batch: &Batch) -> Vec<(usize, u64)> {
     let header = batch.header();
     if !header.has_producer_id() || header.is_control() {
         return Vec::new();

@@ -13,7 +13,7 @@ use super::process::Process;
 use super::settings::Sabotage;
 
 #[derive(Debug)]
-pub struct Consumer {
+pub(crate) struct Consumer {
     /// `isolation.level=read_committed`
     committed_only: bool,
     pub position: i64,
@@ -25,12 +25,12 @@ pub struct Consumer {
 }
 
 impl Consumer {
-    pub fn new(committed_only: bool) -> Consumer {
+    pub(crate) fn new(committed_only: bool) -> Consumer {
         Consumer { committed_only, position: 0, epoch: 0, latest: 0, unclean_elections: 0 }
     }
 
     /// Asks a broker for the latest offset and for records.
-    pub fn poll(&mut self, process: &Process, unclean: &[i32], cx: &mut Context) {
+    pub(crate) fn poll(&mut self, process: &Process, unclean: &[i32], cx: &mut Context) {
         let Some(replica) = &process.replica else { return };
         let (Some(leader), log) = (replica.leader(), &replica.log) else { return };
         let epoch = replica.leader_epoch().get();

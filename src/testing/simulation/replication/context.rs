@@ -11,7 +11,7 @@ use super::messages::{Event, FIRST_CLIENT, Produced, Response};
 use super::settings::{Sabotage, Settings};
 
 /// A transaction's producer id and epoch. Each transaction has its own epoch (KIP-890).
-pub type TxnKey = (i64, i16);
+pub(crate) type TxnKey = (i64, i16);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TxnDecision {

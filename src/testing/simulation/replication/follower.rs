@@ -116,7 +116,7 @@ impl Process {
 }
 
 /// The records of a response, as they are in the leader's files by now.
-pub fn read(slice: &LogSlice) -> Option<Bytes> {
+pub(crate) fn read(slice: &LogSlice) -> Option<Bytes> {
     let mut all = Vec::new();
     for part in &slice.slices {
         all.extend_from_slice(&part.read().ok()?);

@@ -10,9 +10,9 @@ use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
 
 use super::metadata::Metadata;
 
-pub const CONTROLLER: i32 = 0;
+pub(crate) const CONTROLLER: i32 = 0;
 /// Clients have this id and the following ones.
-pub const FIRST_CLIENT: i32 = 100;
+pub(crate) const FIRST_CLIENT: i32 = 100;
 
 #[derive(Clone, Debug)]
 pub enum Event {

@@ -14,7 +14,7 @@ use super::messages::{Content, Event, FIRST_CLIENT, Produce, Produced, Request};
 use super::settings::Sabotage;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// acks=1, without retries.
     Leader,
     /// acks=all, without retries.
@@ -41,7 +41,7 @@ enum What {
 }
 
 #[derive(Debug)]
-pub struct Producer {
+pub(crate) struct Producer {
     client: usize,
     kind: Kind,
     id: i64,
@@ -63,7 +63,7 @@ pub struct Producer {
 const RETRY_MS: i64 = 80;
 
 impl Producer {
-    pub fn new(client: usize, kind: Kind) -> Producer {
+    pub(crate) fn new(client: usize, kind: Kind) -> Producer {
         Producer {
             client,
             kind,
@@ -79,7 +79,7 @@ impl Producer {
         }
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.pending.is_empty() && !self.has_transaction()
     }
 
@@ -92,7 +92,7 @@ impl Producer {
     }
 
     /// The regular work. A `finishing` producer only completes what it has begun.
-    pub fn work(&mut self, partition: &PartitionRecord, finishing: bool, cx: &mut Context) {
+    pub(crate) fn work(&mut self, partition: &PartitionRecord, finishing: bool, cx: &mut Context) {
         let known = (partition.leader, partition.leader_epoch);
         if known.1 > self.leader.1 && cx.rng.chance(700) {
             self.leader = known;
@@ -207,7 +207,7 @@ impl Producer {
         Content::Records(batch, checked)
     }
 
-    pub fn receive(&mut self, produced: Produced, cx: &mut Context) {
+    pub(crate) fn receive(&mut self, produced: Produced, cx: &mut Context) {
         let of_request = |it: &Pending| it.requests.contains(&produced.request);
         let Some(at) = self.pending.iter().position(of_request) else { return };
         match produced.result {

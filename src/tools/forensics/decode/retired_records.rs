@@ -28,5 +28,5 @@ message! {
 }
 
 /// Record type, key schema, value schema.
-pub const OF_GROUPS: [(i16, &Schema, &Schema); 1] =
+pub(crate) const OF_GROUPS: [(i16, &Schema, &Schema); 1] =
     [(4, ConsumerGroupPartitionMetadataKey::SCHEMA, ConsumerGroupPartitionMetadataValue::SCHEMA)];

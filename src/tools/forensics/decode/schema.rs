@@ -14,7 +14,7 @@ use klog_wire::{Field, Schema, Type};
 
 /// A record that does not match its schema.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum SchemaMismatch {
+pub(crate) enum SchemaMismatch {
     #[error(transparent)]
     Cursor(#[from] CursorError),
     /// A length or count larger than the remaining bytes.
@@ -45,7 +45,7 @@ const DEPTH_AT_MOST: u8 = 16;
 
 /// Appends the structure in `body` as a JSON object. After an error, the appended text is
 /// incomplete.
-pub fn write(
+pub(crate) fn write(
     out: &mut Vec<u8>,
     schema: &Schema,
     version: i16,

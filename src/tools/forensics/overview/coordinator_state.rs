@@ -79,7 +79,7 @@ pub struct TransactionalId {
 }
 
 /// Reads a partition of `__consumer_offsets`.
-pub fn groups(
+pub(crate) fn groups(
     disk: &dyn Disk,
     view: &PartitionView,
     groups: &mut Groups,
@@ -95,7 +95,7 @@ pub fn groups(
 }
 
 /// Reads a partition of `__transaction_state`.
-pub fn transactions(
+pub(crate) fn transactions(
     disk: &dyn Disk,
     view: &PartitionView,
     transactions: &mut BTreeMap<i64, TransactionalId>,

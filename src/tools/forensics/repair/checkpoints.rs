@@ -14,7 +14,7 @@ use klog_os::Disk;
 
 /// Writes the checkpoints beside clean copies in `to`. The offsets come from `dir`, limited to the
 /// ends of the copies.
-pub fn write_for_copies(
+pub(crate) fn write_for_copies(
     disk: &dyn Disk,
     dir: &DataDir,
     to: &Path,
@@ -61,7 +61,7 @@ pub fn write_for_copies(
 
 /// Limits the offsets of partition `name` in the checkpoints of `dir` to the end of its log.
 /// Unreadable checkpoints stay as they are.
-pub fn clamp_to_end(
+pub(crate) fn clamp_to_end(
     disk: &dyn Disk,
     dir: &DataDir,
     name: &TopicPartition,
@@ -87,7 +87,10 @@ pub fn clamp_to_end(
 }
 
 /// Returns the lines of a checkpoint that are readable.
-pub fn parse_valid_lines(disk: &dyn Disk, path: &Path) -> Result<PartitionOffsets, StorageError> {
+pub(crate) fn parse_valid_lines(
+    disk: &dyn Disk,
+    path: &Path,
+) -> Result<PartitionOffsets, StorageError> {
     let bytes = read_text(disk, path)?.unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
     let entry = |line: &str| {

@@ -11,12 +11,12 @@ use klog_log::StorageError;
 use klog_os::{Disk, DiskFile, Entry, FileSystem, FolderLock, LockError, Map, OpenMode, Os, Space};
 
 /// Returns the same OS with such a disk. Written files are durable after [`PendingSync::sync`].
-pub fn with_deferred_sync(os: &Os) -> Os {
+pub(crate) fn with_deferred_sync(os: &Os) -> Os {
     Os { disk: Arc::new(DeferredSyncDisk(os.disk.clone())), ..os.clone() }
 }
 
 /// Copies that may not be on disk yet.
-pub struct PendingSync {
+pub(crate) struct PendingSync {
     folder: PathBuf,
     file_system: Arc<dyn FileSystem>,
 }
@@ -24,14 +24,14 @@ pub struct PendingSync {
 impl PendingSync {
     /// Creates the folder for the copies. Write errors from this point on are reported by
     /// [`PendingSync::sync`].
-    pub fn begin(disk: &dyn Disk, folder: &Path) -> Result<PendingSync, StorageError> {
+    pub(crate) fn begin(disk: &dyn Disk, folder: &Path) -> Result<PendingSync, StorageError> {
         disk.create_dir_all(folder).map_err(StorageError::at("create", folder))?;
         let file_system = disk.file_system(folder).map_err(StorageError::at("open", folder))?;
         Ok(PendingSync { folder: folder.into(), file_system })
     }
 
     /// Makes the copies and their names durable.
-    pub fn sync(&self) -> Result<(), StorageError> {
+    pub(crate) fn sync(&self) -> Result<(), StorageError> {
         self.file_system.sync().map_err(StorageError::at("syncfs", &self.folder))
     }
 }

@@ -11,7 +11,7 @@ use klog_os::{Disk, DiskFile, OpenMode};
 const PIECE: usize = 256 << 10;
 
 /// Links or copies `from` to `to` and syncs the file. The caller syncs the folder.
-pub fn link_or_copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), StorageError> {
+pub(crate) fn link_or_copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), StorageError> {
     match disk.link(from, to) {
         Ok(()) => {
             let file = disk.open(to, OpenMode::Read).map_err(StorageError::at("open", to))?;
@@ -26,7 +26,7 @@ pub fn link_or_copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), Stora
 }
 
 /// Copies a file and syncs it. The caller syncs the folder.
-pub fn copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), StorageError> {
+pub(crate) fn copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), StorageError> {
     let source = disk.open(from, OpenMode::Read).map_err(StorageError::at("open", from))?;
     let size = source.len().map_err(StorageError::at("stat", from))?;
     let out = disk.open(to, OpenMode::Create).map_err(StorageError::at("create", to))?;
@@ -46,7 +46,7 @@ pub fn copy(disk: &dyn Disk, from: &Path, to: &Path) -> Result<(), StorageError>
 
 /// Copies the modification time, from which retention computes the age of records without
 /// timestamps.
-pub fn copy_modified_time(
+pub(crate) fn copy_modified_time(
     original: &dyn DiskFile,
     from: &Path,
     copy: &dyn DiskFile,

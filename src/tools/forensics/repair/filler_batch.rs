@@ -6,7 +6,7 @@ use klog_record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
 use klog_record::{Attributes, BatchHeader, HEADER_LEN};
 
 /// Returns a batch for offsets `first` to `last`, which must lie in one segment.
-pub fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
+pub(crate) fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
     let mut header = BatchHeader {
         base_offset: first,
         batch_length: (HEADER_LEN - LOG_OVERHEAD) as i32,

@@ -14,7 +14,7 @@ const PIECE: usize = 256 << 10;
 
 /// Returns the batch that fills `gap` if its checksum is correct and its number of offsets equals
 /// the number that is missing: from `first` up to `next`, exclusive.
-pub fn recover_batch(
+pub(crate) fn recover_batch(
     file: &dyn DiskFile,
     gap: &Gap,
     (first, next): (i64, i64),

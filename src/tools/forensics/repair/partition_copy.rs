@@ -25,7 +25,7 @@ use klog_log::{
 };
 use klog_os::{Disk, OpenMode, Os};
 
-pub struct PartitionSource<'a> {
+pub(crate) struct PartitionSource<'a> {
     pub os: &'a Os,
     pub folder: PathBuf,
     pub data_dir: &'a DataDir,
@@ -44,7 +44,7 @@ pub struct PartitionSource<'a> {
 
 impl<'a> PartitionSource<'a> {
     /// Verifies the partition in `folder` and lists its files.
-    pub fn load(
+    pub(crate) fn load(
         os: &'a Os,
         folder: &Path,
         data_dir: &'a DataDir,
@@ -99,7 +99,7 @@ impl<'a> PartitionSource<'a> {
     }
 
     /// Findings that only a backup can fix.
-    pub fn left(&self) -> Vec<Finding> {
+    pub(crate) fn left(&self) -> Vec<Finding> {
         self.findings.iter().filter(|it| it.needs_backup()).cloned().collect()
     }
 
@@ -158,7 +158,7 @@ impl<'a> PartitionSource<'a> {
 
 /// Writes a clean copy of the partition into the new folder `target`. Without `target`, only
 /// reports the result.
-pub fn copy_partition(
+pub(crate) fn copy_partition(
     source: &PartitionSource<'_>,
     target: Option<&PathBuf>,
 ) -> Result<RepairedPartition, RepairError> {

@@ -20,7 +20,7 @@ const PIECE: usize = 256 << 10;
 /// Base offset, length, leader epoch and format: the fields that the checksum does not cover.
 const BYTES_BEFORE_CRC: usize = CRC_AT;
 
-pub struct SegmentSource<'a> {
+pub(crate) struct SegmentSource<'a> {
     pub path: &'a Path,
     pub file: Arc<dyn DiskFile>,
     pub bounds: SegmentBounds,
@@ -37,7 +37,7 @@ pub struct SegmentSource<'a> {
 }
 
 #[derive(Debug, Default)]
-pub struct CopiedSegment {
+pub(crate) struct CopiedSegment {
     pub batches: u64,
     pub lost: Vec<LostOffsets>,
     pub changes: Vec<Change>,
@@ -64,7 +64,7 @@ struct SegmentCopier<'a> {
 }
 
 /// Copies the valid batches of a segment to `out`. Without `out`, only reports the result.
-pub fn copy(
+pub(crate) fn copy(
     source: &SegmentSource<'_>,
     out: Option<&dyn DiskFile>,
 ) -> Result<CopiedSegment, StorageError> {

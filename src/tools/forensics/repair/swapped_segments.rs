@@ -9,7 +9,7 @@ use klog_os::{Disk, OpenMode};
 
 /// Assigns each file the base offset of its first batch, if files were swapped. Returns the
 /// changes.
-pub fn match_segments_to_names(
+pub(crate) fn match_segments_to_names(
     disk: &dyn Disk,
     segments: &mut [(i64, PathBuf)],
 ) -> Result<Vec<Change>, StorageError> {

@@ -11,7 +11,7 @@ use klog_os::Disk;
 
 /// Returns the content of `partition.metadata`: from the file itself if it is readable, else from
 /// the metadata log.
-pub fn text_for(
+pub(crate) fn text_for(
     disk: &dyn Disk,
     folder: &Path,
     data_dir: &Path,

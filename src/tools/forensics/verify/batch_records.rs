@@ -5,7 +5,7 @@ use crate::finding::FindingKind;
 use crate::salvage_scan::ScannedBatch;
 
 /// Returns the finding for a batch with a correct checksum.
-pub fn check(
+pub(crate) fn check(
     scanned: &ScannedBatch,
     content: Result<BatchContent, UnreadableRecords>,
 ) -> Option<(FindingKind, String)> {

@@ -12,7 +12,7 @@ use klog_os::{Disk, OpenMode};
 const NOT_NOTED: &str = "this file must list the leader epochs of the batches";
 
 /// `known` is the checkpoint's content, `None` if the file is missing or unreadable.
-pub fn check(
+pub(crate) fn check(
     disk: &dyn Disk,
     folder: &Path,
     reports: &[SegmentReport],

@@ -15,7 +15,7 @@ use klog_record::{Batch, records};
 const FOOTER_BYTES: usize = 4096;
 
 /// Checks a snapshot with this end offset and epoch. `bootstrap.checkpoint` has no end offset.
-pub fn check(
+pub(crate) fn check(
     disk: &dyn Disk,
     path: &Path,
     (end, epoch): (Option<i64>, i32),

@@ -12,7 +12,7 @@ use klog_log::{IndexEntry as _, OffsetEntry};
 use klog_os::DiskFile;
 
 /// A check in progress.
-pub struct OffsetIndexCheck<'a> {
+pub(crate) struct OffsetIndexCheck<'a> {
     path: &'a Path,
     entries: IndexEntries<'a, OffsetEntry>,
     base: i64,
@@ -29,7 +29,7 @@ pub struct OffsetIndexCheck<'a> {
 const MAX_DAMAGED: usize = 1024;
 
 impl<'a> OffsetIndexCheck<'a> {
-    pub fn new(
+    pub(crate) fn new(
         path: &'a Path,
         file: &'a dyn DiskFile,
         base: i64,
@@ -48,7 +48,7 @@ impl<'a> OffsetIndexCheck<'a> {
     }
 
     /// Adds a damaged range of the segment.
-    pub fn damaged(&mut self, from: u64, to: u64) {
+    pub(crate) fn damaged(&mut self, from: u64, to: u64) {
         if self.damaged.len() == MAX_DAMAGED {
             self.damaged.pop_front();
         }
@@ -58,7 +58,7 @@ impl<'a> OffsetIndexCheck<'a> {
     }
 
     /// Adds the next batch. If its checksum is wrong, its offsets are ignored.
-    pub fn batch(&mut self, it: &ScannedBatch, findings: &mut Findings) -> io::Result<()> {
+    pub(crate) fn batch(&mut self, it: &ScannedBatch, findings: &mut Findings) -> io::Result<()> {
         let (position, last) = (it.found.position, it.found.last_offset);
         self.skip_before(position, findings)?;
         if let Some((entry, ..)) = self.open {
@@ -160,7 +160,7 @@ impl<'a> OffsetIndexCheck<'a> {
     }
 
     /// Finishes the check at the end of the segment.
-    pub fn end(mut self, size: u64, findings: &mut Findings) -> io::Result<()> {
+    pub(crate) fn end(mut self, size: u64, findings: &mut Findings) -> io::Result<()> {
         self.skip_before(size, findings)?;
         self.report_unmatched(findings);
         while let Some(entry) = self.entries.peek()? {

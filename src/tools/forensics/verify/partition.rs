@@ -31,7 +31,7 @@ pub struct PartitionReport {
 }
 
 /// A check in progress.
-pub struct PartitionCheck<'a> {
+pub(crate) struct PartitionCheck<'a> {
     disk: &'a dyn Disk,
     folder: PathBuf,
     data_dir: &'a DataDir,
@@ -44,7 +44,7 @@ pub struct PartitionCheck<'a> {
 impl<'a> PartitionCheck<'a> {
     /// Reads the small files of partition `name`; the folder may have any name. `data_dir` must have
     /// been loaded before, so that its checkpoints are not newer than the log.
-    pub fn new(
+    pub(crate) fn new(
         disk: &'a dyn Disk,
         folder: &Path,
         name: Option<TopicPartition>,
@@ -59,7 +59,7 @@ impl<'a> PartitionCheck<'a> {
     }
 
     /// Checks all files.
-    pub fn verify(mut self, options: Options<'_>) -> Result<PartitionReport, StorageError> {
+    pub(crate) fn verify(mut self, options: Options<'_>) -> Result<PartitionReport, StorageError> {
         let reports = self.segments(options, |_| true)?;
         let log_start = self.name.as_ref().and_then(|name| self.data_dir.starts.get(name));
         let log_start = log_start.map_or(0, |start| start.get());
@@ -116,7 +116,11 @@ impl<'a> PartitionCheck<'a> {
     }
 
     /// Checks only the segment with base offset `base`, its offset index and its time index.
-    pub fn segment(self, base: i64, options: Options<'_>) -> Result<Vec<Finding>, StorageError> {
+    pub(crate) fn segment(
+        self,
+        base: i64,
+        options: Options<'_>,
+    ) -> Result<Vec<Finding>, StorageError> {
         let reports = self.segments(options, |bounds| bounds.base == base)?;
         Ok(reports.into_iter().flat_map(|report| report.findings.into_sorted()).collect())
     }

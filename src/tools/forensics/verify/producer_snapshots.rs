@@ -17,7 +17,7 @@ use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Facts that decide which differences are errors.
 #[derive(Clone, Copy, Debug)]
-pub struct LogState {
+pub(crate) struct LogState {
     /// Compaction may have removed batches.
     pub compacted: bool,
     /// Damaged batches before this point may have changed the producer state.
@@ -30,7 +30,7 @@ pub struct LogState {
     pub clean: bool,
 }
 
-pub struct ProducerCheck<'a> {
+pub(crate) struct ProducerCheck<'a> {
     pub disk: &'a dyn Disk,
     pub folder: &'a Path,
     pub reports: &'a [SegmentReport],
@@ -42,7 +42,7 @@ pub struct ProducerCheck<'a> {
 
 impl ProducerCheck<'_> {
     /// Checks all snapshots and transaction indexes.
-    pub fn run(mut self) -> Result<(), StorageError> {
+    pub(crate) fn run(mut self) -> Result<(), StorageError> {
         let mut snapshots = Vec::new();
         for offset in self.snapshots {
             let path = path_in(self.folder, *offset, PRODUCER_SNAPSHOT_SUFFIX);

@@ -20,7 +20,7 @@ use klog_record::{BatchError, BatchHeader};
 
 /// The segment to check.
 #[derive(Clone, Copy)]
-pub struct SegmentJob<'a> {
+pub(crate) struct SegmentJob<'a> {
     pub disk: &'a dyn Disk,
     pub folder: &'a Path,
     pub bounds: SegmentBounds,
@@ -34,7 +34,7 @@ pub struct SegmentJob<'a> {
 }
 
 /// Checks one segment and adds to `findings`.
-pub fn check_segment(
+pub(crate) fn check_segment(
     job: SegmentJob<'_>,
     findings: Findings,
 ) -> Result<SegmentReport, StorageError> {
@@ -49,7 +49,7 @@ pub fn check_segment(
 }
 
 /// Checks the batches of a file that is not part of a log, and so has no indexes.
-pub fn check_lone_segment(
+pub(crate) fn check_lone_segment(
     job: SegmentJob<'_>,
     path: &Path,
     findings: Findings,

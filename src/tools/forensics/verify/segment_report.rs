@@ -26,7 +26,7 @@ pub struct EpochMismatch {
 }
 
 /// Maximum length of the lists in a report.
-pub const KEPT_AT_MOST: usize = 64;
+pub(crate) const KEPT_AT_MOST: usize = 64;
 
 #[derive(Debug)]
 pub struct SegmentReport {

@@ -27,7 +27,7 @@ pub fn read_text(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, Storag
 }
 
 /// Reads a checkpoint file. Reports an unreadable one and returns no offsets.
-pub fn offsets(
+pub(crate) fn offsets(
     disk: &dyn Disk,
     path: &Path,
     findings: &mut Findings,
@@ -44,7 +44,7 @@ pub fn offsets(
 }
 
 /// Reads `leader-epoch-checkpoint`. Reports an unreadable one and returns `None`.
-pub fn epochs(
+pub(crate) fn epochs(
     disk: &dyn Disk,
     folder: &Path,
     findings: &mut Findings,
@@ -59,7 +59,7 @@ pub fn epochs(
 }
 
 /// Checks `partition.metadata`. With `must`, a missing file is a finding too.
-pub fn topic_id(
+pub(crate) fn topic_id(
     disk: &dyn Disk,
     folder: &Path,
     must: bool,
@@ -83,7 +83,7 @@ pub fn topic_id(
 }
 
 /// Reads `meta.properties`.
-pub fn properties(
+pub(crate) fn properties(
     disk: &dyn Disk,
     folder: &Path,
     findings: &mut Findings,
@@ -101,7 +101,11 @@ pub fn properties(
 }
 
 /// Checks that a file is empty or contains JSON.
-pub fn json(disk: &dyn Disk, path: &Path, findings: &mut Findings) -> Result<(), StorageError> {
+pub(crate) fn json(
+    disk: &dyn Disk,
+    path: &Path,
+    findings: &mut Findings,
+) -> Result<(), StorageError> {
     if let Some(error) = json_error(disk, path)? {
         let detail = format!("invalid JSON: {error}");
         findings.add(path, FindingKind::Checkpoint, 0, None, detail);

@@ -11,7 +11,7 @@ use klog_os::DiskFile;
 use klog_record::BatchHeader;
 
 /// A check in progress.
-pub struct TimeIndexCheck<'a> {
+pub(crate) struct TimeIndexCheck<'a> {
     path: &'a Path,
     entries: IndexEntries<'a, TimeEntry>,
     base: i64,
@@ -27,7 +27,7 @@ pub struct TimeIndexCheck<'a> {
 }
 
 impl<'a> TimeIndexCheck<'a> {
-    pub fn new(
+    pub(crate) fn new(
         path: &'a Path,
         file: &'a dyn DiskFile,
         base: i64,
@@ -48,12 +48,12 @@ impl<'a> TimeIndexCheck<'a> {
     }
 
     /// Notes a damaged range: entries that point into it cannot be checked.
-    pub fn damaged(&mut self) {
+    pub(crate) fn damaged(&mut self) {
         self.after_damage = true;
     }
 
     /// Adds the next batch in offset order.
-    pub fn batch(&mut self, it: &ScannedBatch, findings: &mut Findings) -> io::Result<()> {
+    pub(crate) fn batch(&mut self, it: &ScannedBatch, findings: &mut Findings) -> io::Result<()> {
         let Some(header) = it.found.header else {
             // The largest timestamp of a compressed batch in format 0 or 1 is unknown.
             self.damaged();
@@ -149,7 +149,7 @@ impl<'a> TimeIndexCheck<'a> {
     }
 
     /// Finishes the check. The last entry of a `sealed` segment must hold the largest timestamp.
-    pub fn end(mut self, sealed: bool, findings: &mut Findings) -> io::Result<()> {
+    pub(crate) fn end(mut self, sealed: bool, findings: &mut Findings) -> io::Result<()> {
         let end = self.last;
         while let Some((entry, at)) = self.ascending(i64::MAX, findings)? {
             let offset = self.offset_of(entry);

@@ -14,7 +14,7 @@ use klog_os::DiskFile;
 /// `expected` contains the entries according to the markers; the flag is true if the transaction has
 /// records in this segment. The log begins at offset `first`. The index of an active segment may
 /// lack its last entries.
-pub fn check_index(
+pub(crate) fn check_index(
     path: &Path,
     index: Option<&dyn DiskFile>,
     expected: &[(TxnIndexEntry, bool)],

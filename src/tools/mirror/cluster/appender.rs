@@ -23,7 +23,7 @@ use crate::topic::{Partition, Piece, Positions, Topic};
 const DEAD_LETTER_OFFSET: &[u8] = b"__dlq.errors.offset";
 const DEAD_LETTER_QUEUE: &[u8] = b"__dlq.errors.topic";
 
-pub struct Appender {
+pub(crate) struct Appender {
     leaders: Leaders,
     access: Access,
     state: State,
@@ -63,7 +63,7 @@ impl Route {
 }
 
 impl Appender {
-    pub async fn open(
+    pub(crate) async fn open(
         client: &Client,
         mirror: &str,
         access: Access,
@@ -85,17 +85,17 @@ impl Appender {
         })
     }
 
-    pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
+    pub(crate) fn limits(&self, topic: &TopicName) -> Option<Limits> {
         Some(self.routes.get(topic)?.limits)
     }
 
-    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+    pub(crate) fn origin(&self, partition: &Partition) -> Option<i64> {
         let source = self.routes.get(&partition.0)?.source.clone();
         Some(self.appended.get(&(source, partition.clone()))?.first)
     }
 
     /// Creates missing topics, and changes no existing one. A missing new name is likely a typo.
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &mut self,
         topics: &[Topic],
         job: &MirrorJob,
@@ -159,7 +159,11 @@ impl Appender {
         Ok(positions)
     }
 
-    pub async fn write(&mut self, pieces: Vec<Piece>, job: &MirrorJob) -> Result<(), MirrorError> {
+    pub(crate) async fn write(
+        &mut self,
+        pieces: Vec<Piece>,
+        job: &MirrorJob,
+    ) -> Result<(), MirrorError> {
         let mut entries = Vec::new();
         let mut batches = Vec::new();
         for Piece { partition, batches: own, next } in &pieces {

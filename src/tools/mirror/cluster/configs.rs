@@ -23,7 +23,7 @@ const DEFAULT_RETENTION_MS: i64 = 7 * 86_400_000;
 
 /// The limits of a topic on the target.
 #[derive(Clone, Copy)]
-pub struct Limits {
+pub(crate) struct Limits {
     pub batch_bytes: usize,
     /// Set if older records would vanish from the target although the source keeps them.
     pub retention_ms: Option<i64>,
@@ -58,7 +58,11 @@ impl Limits {
         }
     }
 
-    pub fn check_age(&self, topic: &TopicName, batches: &[Batch]) -> Result<(), MirrorError> {
+    pub(crate) fn check_age(
+        &self,
+        topic: &TopicName,
+        batches: &[Batch],
+    ) -> Result<(), MirrorError> {
         let assumed = self.is_unknown.then_some(DEFAULT_RETENTION_MS);
         let Some(retention_ms) = self.retention_ms.or(assumed) else { return Ok(()) };
         let expired = 0..now_ms().saturating_sub(retention_ms);
@@ -86,7 +90,7 @@ fn is_lower(limit: &str, other: &str) -> bool {
 }
 
 impl Writer {
-    pub fn limits(&self, topic: &TopicName) -> Option<Limits> {
+    pub(crate) fn limits(&self, topic: &TopicName) -> Option<Limits> {
         self.limits.get(topic).copied()
     }
 
@@ -147,7 +151,7 @@ impl Writer {
     }
 
     /// Lets a compacted topic accept records without a key, until [`Self::restore_configs`].
-    pub async fn suspend_compaction(
+    pub(crate) async fn suspend_compaction(
         &mut self,
         name: &TopicName,
         job: &MirrorJob,
@@ -173,7 +177,7 @@ impl Writer {
     }
 
     /// Restores the configs that this run, or an interrupted one, has replaced.
-    pub async fn restore_configs(&mut self) -> Result<(), MirrorError> {
+    pub(crate) async fn restore_configs(&mut self) -> Result<(), MirrorError> {
         let suspended = self.links.iter().filter(|(_, link)| !link.replaced.is_empty());
         for (name, mut link) in
             Vec::from_iter(suspended.map(|(name, link)| (name.clone(), link.clone())))

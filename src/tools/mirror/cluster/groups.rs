@@ -40,7 +40,7 @@ impl fmt::Display for RefusedGroups {
 }
 
 /// Reads groups, each given by its id and whether it is a share group.
-pub async fn read_groups(
+pub(crate) async fn read_groups(
     admin: &Admin,
     kinds: Vec<(String, bool)>,
 ) -> Vec<(String, Result<Group, ClientError>)> {
@@ -66,14 +66,14 @@ pub async fn read_groups(
 }
 
 impl Writer {
-    pub fn has_committed(&self, group: &str, partition: &Partition) -> bool {
+    pub(crate) fn has_committed(&self, group: &str, partition: &Partition) -> bool {
         self.commits.get(&(group.to_owned(), partition.clone())).is_some_and(|it| !it.is_empty())
     }
 
     /// Moves groups to their offsets. A group moves back only from an offset that the mirror has
     /// committed: any other one is from consumers on the target, which would read records twice.
     /// Returns the groups that cannot be moved, with the causes.
-    pub async fn commit_groups(
+    pub(crate) async fn commit_groups(
         &mut self,
         groups: &Groups,
         topics: &[Topic],

@@ -13,17 +13,17 @@ use crate::job::Side;
 use crate::topic::{Extent, Partition, ROUND_BYTES, named};
 
 /// The last version of Fetch and of Produce that names topics, for brokers without topic ids.
-pub const LAST_WITH_NAMES: i16 = 12;
+pub(crate) const LAST_WITH_NAMES: i16 = 12;
 
 /// What a broker returned for one partition.
-pub struct Fetched {
+pub(crate) struct Fetched {
     pub partition: Partition,
     pub bytes: Bytes,
     /// The first offset and the producer id of aborted transactions.
     pub aborted: Vec<(i64, i64)>,
 }
 
-pub struct Leaders {
+pub(crate) struct Leaders {
     pub client: Client,
     pub admin: Admin,
     pub side: Side,
@@ -31,12 +31,12 @@ pub struct Leaders {
 }
 
 impl Leaders {
-    pub fn new(client: &Client, side: Side) -> Leaders {
+    pub(crate) fn new(client: &Client, side: Side) -> Leaders {
         Leaders { client: client.clone(), admin: Admin::new(client), side, topics: BTreeMap::new() }
     }
 
     /// Describes topics; those that do not exist are left out.
-    pub async fn describe(
+    pub(crate) async fn describe(
         &self,
         names: &[TopicName],
     ) -> Result<BTreeMap<TopicName, TopicDescription>, MirrorError> {
@@ -55,13 +55,13 @@ impl Leaders {
         Ok(found)
     }
 
-    pub async fn refresh(&mut self, names: &[TopicName]) -> Result<(), MirrorError> {
+    pub(crate) async fn refresh(&mut self, names: &[TopicName]) -> Result<(), MirrorError> {
         self.topics = self.describe(names).await?;
         Ok(())
     }
 
     /// The leader, its epoch and the topic's id.
-    pub fn of(&self, partition: &Partition) -> Result<(i32, i32, TopicId), MirrorError> {
+    pub(crate) fn of(&self, partition: &Partition) -> Result<(i32, i32, TopicId), MirrorError> {
         let found = self.topics.get(&partition.0).and_then(|topic| {
             let at = topic.partitions.binary_search_by_key(&partition.1, |it| it.partition).ok()?;
             let described = &topic.partitions[at];
@@ -73,13 +73,13 @@ impl Leaders {
     }
 
     /// The name of the topic that a response names by its name or its id.
-    pub fn name_of(&self, name: &str, id: TopicId) -> Option<TopicName> {
+    pub(crate) fn name_of(&self, name: &str, id: TopicId) -> Option<TopicName> {
         let by_id = || self.topics.values().find(|topic| topic.id == id);
         self.topics.get(name).or_else(by_id).map(|topic| topic.name.clone())
     }
 
     /// The offsets of all partitions of the described topics.
-    pub async fn extents(&self) -> Result<BTreeMap<Partition, Extent>, MirrorError> {
+    pub(crate) async fn extents(&self) -> Result<BTreeMap<Partition, Extent>, MirrorError> {
         // Ends only grow, so this order gives start ≤ end ≤ high watermark.
         let starts = self.offsets(OffsetSpec::Earliest, Isolation::ReadUncommitted).await?;
         let ends = self.offsets(OffsetSpec::Latest, Isolation::ReadCommitted).await?;
@@ -100,7 +100,7 @@ impl Leaders {
             .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.clone(), it.partition)))
     }
 
-    pub async fn offsets(
+    pub(crate) async fn offsets(
         &self,
         spec: OffsetSpec,
         isolation: Isolation,
@@ -123,7 +123,7 @@ impl Leaders {
 
     /// Asks all leaders at once for up to `each` bytes per partition, in the given order. A broker
     /// returns at least one batch if it has one.
-    pub async fn fetch<'a>(
+    pub(crate) async fn fetch<'a>(
         &self,
         from: impl Iterator<Item = (&'a Partition, &'a i64)>,
         each: usize,

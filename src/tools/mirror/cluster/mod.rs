@@ -11,9 +11,9 @@ mod state;
 mod topics;
 mod writer;
 
-pub use appender::Appender;
-pub use configs::Limits;
+pub(crate) use appender::Appender;
+pub(crate) use configs::Limits;
 pub use groups::{GroupRefusal, RefusedGroups};
-pub use reader::Reader;
+pub(crate) use reader::Reader;
 pub use state::{StateFault, state_topic};
-pub use writer::Writer;
+pub(crate) use writer::Writer;

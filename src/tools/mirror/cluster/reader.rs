@@ -16,7 +16,7 @@ use crate::error::{MirrorError, Step, failed, is_denied};
 use crate::job::{MirrorNote, OnNote, Side};
 use crate::topic::{CARRIED, Groups, Piece, Positions, Topic, in_turn, now_ms};
 
-pub struct Reader {
+pub(crate) struct Reader {
     leaders: Leaders,
     round: usize,
     /// The answer of [`Self::registry_topic`].
@@ -24,15 +24,15 @@ pub struct Reader {
 }
 
 impl Reader {
-    pub fn new(client: &Client, side: Side) -> Reader {
+    pub(crate) fn new(client: &Client, side: Side) -> Reader {
         Reader { leaders: Leaders::new(client, side), round: 0, registry_topic: OnceLock::new() }
     }
 
-    pub fn cluster_id(&self) -> String {
+    pub(crate) fn cluster_id(&self) -> String {
         self.leaders.client.cluster_id().unwrap_or_else(|| "unknown".to_owned())
     }
 
-    pub async fn topics(
+    pub(crate) async fn topics(
         &mut self,
         is_selected: &(dyn Fn(&str) -> bool + Sync),
         on_note: &OnNote,
@@ -89,7 +89,7 @@ impl Reader {
     }
 
     /// `None` if the brokers are not klog's, or hide their configs.
-    pub async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
+    pub(crate) async fn registry_topic(&self) -> Result<Option<String>, MirrorError> {
         if let Some(known) = self.registry_topic.get() {
             return Ok(known.clone());
         }
@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// `None` if the client may not describe the group.
-    pub async fn offsets_of(
+    pub(crate) async fn offsets_of(
         &self,
         id: &str,
         is_share: bool,
@@ -126,22 +126,22 @@ impl Reader {
         }
     }
 
-    pub async fn hides_topics(&self) -> bool {
+    pub(crate) async fn hides_topics(&self) -> bool {
         self.leaders.admin.sees_all_topics().await.is_ok_and(|sees_all| !sees_all)
     }
 
     /// Whether the user lacks the permission for all groups, which the name `*` stands for.
-    pub async fn hides_groups(&self) -> bool {
+    pub(crate) async fn hides_groups(&self) -> bool {
         self.offsets_of("*", false).await.is_ok_and(|offsets| offsets.is_none())
     }
 
     /// The first offset at or after `time`, in the partitions that have one.
-    pub async fn offsets_at(&self, time: Millis) -> Result<Positions, MirrorError> {
+    pub(crate) async fn offsets_at(&self, time: Millis) -> Result<Positions, MirrorError> {
         self.leaders.offsets(OffsetSpec::At(time), Isolation::ReadCommitted).await
     }
 
     /// The offsets of all groups that the client may describe. Adds the others that it knows to `hidden`.
-    pub async fn groups(&self, hidden: &mut Vec<String>) -> Result<Groups, MirrorError> {
+    pub(crate) async fn groups(&self, hidden: &mut Vec<String>) -> Result<Groups, MirrorError> {
         let failed = failed(Step::ReadGroups(self.leaders.side));
         let listed = self.leaders.admin.list_groups(&[], &[]).await.map_err(&failed)?;
         let kinds = listed.into_iter().map(|it| (it.group, it.protocol_type == "share"));
@@ -155,7 +155,7 @@ impl Reader {
         Ok(groups)
     }
 
-    pub async fn read(
+    pub(crate) async fn read(
         &mut self,
         from: &Positions,
         each: usize,

@@ -21,7 +21,7 @@ const REQUEST_BYTES: usize = 1 << 20;
 const IN_FLIGHT: usize = 16;
 
 /// Consecutive batches of a partition.
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     pub partition: Partition,
     pub producer_id: i64,
     /// The planned offset of the first batch.
@@ -30,12 +30,12 @@ pub struct Outgoing {
 }
 
 /// The sequence of the batch that is planned for this offset. Sequences wrap after 31 bits.
-pub fn sequence_at(offset: i64) -> i32 {
+pub(crate) fn sequence_at(offset: i64) -> i32 {
     (offset & i64::from(i32::MAX)) as i32
 }
 
 #[derive(Default)]
-pub struct Sender {
+pub(crate) struct Sender {
     /// Partitions that have accepted a batch in this round. A broker may have forgotten the
     /// producer since the last one, and then accepts any sequence: a second batch in flight could
     /// take the place of a refused first one.
@@ -50,7 +50,7 @@ struct Queue {
 }
 
 impl Sender {
-    pub async fn send(
+    pub(crate) async fn send(
         &mut self,
         leaders: &Leaders,
         outgoing: Vec<Outgoing>,
@@ -173,7 +173,7 @@ fn refusal(partition: &Partition, code: ErrorCode, message: Option<&str>) -> Mir
 
 /// Fails while a leader has batches of an earlier attempt that its followers still lack: they
 /// belong to the offsets that were planned then. Takes the producer id and the end of partitions.
-pub async fn require_settled(
+pub(crate) async fn require_settled(
     leaders: &Leaders,
     ends: &[(Partition, i64, i64)],
 ) -> Result<(), MirrorError> {

@@ -13,7 +13,7 @@ use crate::topic::{DEAD_LETTER_TOPIC, Group};
 const SET_ON_GROUP: ConfigSource = ConfigSource::Other(8);
 
 /// The configs that are set on the group itself; `None` without the right to read them.
-pub async fn read(
+pub(crate) async fn read(
     admin: &Admin,
     id: &str,
 ) -> Result<Option<BTreeMap<String, String>>, ClientError> {
@@ -26,7 +26,7 @@ pub async fn read(
 }
 
 /// Sets the configs that the target's group lacks. As with topics, the target's own values stay.
-pub async fn copy(
+pub(crate) async fn copy(
     admin: &Admin,
     id: &str,
     wanted: &Group,

@@ -29,7 +29,7 @@ use crate::topic::{Partition, ROUND_BYTES};
 
 /// Ties a topic of the target to one of the source.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Link {
+pub(crate) struct Link {
     pub source_id: String,
     pub target_id: String,
     /// The producer id of all batches that the mirror writes to the topic.
@@ -43,28 +43,28 @@ pub struct Link {
 }
 
 /// A key of the state with its new value; `None` removes the key.
-pub type Entry = (String, Option<Vec<u8>>);
+pub(crate) type Entry = (String, Option<Vec<u8>>);
 
-pub fn link_entry(topic: &TopicName, link: &Link) -> Entry {
+pub(crate) fn link_entry(topic: &TopicName, link: &Link) -> Entry {
     (topic.to_string(), Some(serde_json::to_vec(link).expect("texts and numbers fit JSON")))
 }
 
-pub fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> Entry {
+pub(crate) fn chunk_entry(key: &Partition, number: u64, chunk: Option<Chunk>) -> Entry {
     let value = chunk.map(|chunk| serde_json::to_vec(&chunk).expect("numbers fit JSON"));
     (format!("{}/{}/{number}", key.0, key.1), value)
 }
 
 /// The offsets that the mirror has committed, by group and partition.
-pub type Commits = BTreeMap<(String, Partition), Vec<i64>>;
+pub(crate) type Commits = BTreeMap<(String, Partition), Vec<i64>>;
 
-pub fn commit_entry(group: &str, key: &Partition, offsets: &[i64]) -> Entry {
+pub(crate) fn commit_entry(group: &str, key: &Partition, offsets: &[i64]) -> Entry {
     let value = serde_json::to_vec(offsets).expect("numbers fit JSON");
     (format!("{}/{}/group/{group}", key.0, key.1), Some(value))
 }
 
 /// The offsets of a source's partition that were appended to a topic.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Appended {
+pub(crate) struct Appended {
     pub source_id: String,
     pub target_id: String,
     pub first: i64,
@@ -72,7 +72,7 @@ pub struct Appended {
 }
 
 /// `key` has the name of the target's topic, and the number of the source's partition.
-pub fn appended_entry(source: &TopicName, key: &Partition, appended: &Appended) -> Entry {
+pub(crate) fn appended_entry(source: &TopicName, key: &Partition, appended: &Appended) -> Entry {
     let value = serde_json::to_vec(appended).expect("texts and numbers fit JSON");
     (format!("{}/{}/append/{source}", key.0, key.1), Some(value))
 }
@@ -101,7 +101,7 @@ pub fn state_topic(mirror: &str) -> Result<TopicName, InvalidTopicName> {
 
 /// The state as it was stored.
 #[derive(Default)]
-pub struct Stored {
+pub(crate) struct Stored {
     pub links: BTreeMap<TopicName, Link>,
     pub maps: BTreeMap<Partition, OffsetMap>,
     pub commits: Commits,
@@ -109,14 +109,14 @@ pub struct Stored {
     pub appended: BTreeMap<(TopicName, Partition), Appended>,
 }
 
-pub struct State {
+pub(crate) struct State {
     topic: TopicName,
     /// `None` if the target is only inspected.
     producer: Option<TransactionalProducer>,
 }
 
 impl State {
-    pub async fn open(
+    pub(crate) async fn open(
         client: &Client,
         mirror: &str,
         access: Access,
@@ -153,12 +153,12 @@ impl State {
     }
 
     /// Stores all entries or none.
-    pub async fn store(&self, entries: Vec<Entry>) -> Result<(), MirrorError> {
+    pub(crate) async fn store(&self, entries: Vec<Entry>) -> Result<(), MirrorError> {
         self.store_with(entries, &mut std::iter::empty()).await
     }
 
     /// Stores the entries and the records of other topics, or nothing.
-    pub async fn store_with(
+    pub(crate) async fn store_with(
         &self,
         entries: Vec<Entry>,
         records: &mut (dyn Iterator<Item = Result<ProducerRecord, MirrorError>> + Send),

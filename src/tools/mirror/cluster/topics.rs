@@ -11,7 +11,7 @@ use crate::job::{MirrorNote, OnNote};
 use crate::topic::Topic;
 
 /// The configs of the described topics, without the topics whose configs the cluster withholds.
-pub async fn configs_of(
+pub(crate) async fn configs_of(
     leaders: &Leaders,
 ) -> Result<BTreeMap<TopicName, Vec<ConfigEntry>>, MirrorError> {
     let all = configs_or_reasons(leaders).await?.into_iter();
@@ -19,7 +19,7 @@ pub async fn configs_of(
 }
 
 /// The configs of the described topics, or the reason why the cluster withholds them.
-pub async fn configs_or_reasons(
+pub(crate) async fn configs_or_reasons(
     leaders: &Leaders,
 ) -> Result<BTreeMap<TopicName, Result<Vec<ConfigEntry>, Withheld>>, MirrorError> {
     let resource = |name: &TopicName| ConfigResource::Topic(name.to_string());
@@ -49,7 +49,7 @@ pub async fn configs_or_reasons(
 }
 
 /// Creates the topics and partitions that the target lacks. Returns false if there are none.
-pub async fn create_missing(
+pub(crate) async fn create_missing(
     leaders: &Leaders,
     topics: &[Topic],
     on_note: &OnNote,
@@ -94,7 +94,7 @@ pub async fn create_missing(
 }
 
 /// The settings of a new topic on the target. A user without describe-configs sees none.
-pub struct Defaults {
+pub(crate) struct Defaults {
     replicas: Option<usize>,
     pub configs: BTreeMap<String, String>,
     brokers: usize,
@@ -102,7 +102,7 @@ pub struct Defaults {
 
 impl Defaults {
     /// `name` is a topic that the client may create.
-    pub async fn of(leaders: &Leaders, name: &TopicName) -> Result<Defaults, MirrorError> {
+    pub(crate) async fn of(leaders: &Leaders, name: &TopicName) -> Result<Defaults, MirrorError> {
         let failed = failed(Step::DescribeTarget);
         let brokers = leaders.admin.describe_cluster().await.map_err(&failed)?.brokers.len();
         let (replicas, configs) = match leaders.admin.new_topic_defaults(name).await {
@@ -119,13 +119,13 @@ impl Defaults {
     }
 
     /// The `wanted` replicas as far as there are brokers, and at least the default, or else three.
-    pub fn replicas_for(&self, wanted: usize) -> usize {
+    pub(crate) fn replicas_for(&self, wanted: usize) -> usize {
         self.replicas.unwrap_or(self.brokers.min(3)).max(wanted.min(self.brokers))
     }
 }
 
 /// Fails if the controller has a topic that a broker did not know: its metadata may lag.
-pub async fn require_absent(leaders: &Leaders, name: &TopicName) -> Result<(), MirrorError> {
+pub(crate) async fn require_absent(leaders: &Leaders, name: &TopicName) -> Result<(), MirrorError> {
     let tried = leaders.admin.create_topics(&[NewTopic::new(name.clone())], true).await;
     match tried.map_err(failed(Step::DescribeTarget))?.pop() {
         Some((_, Err(error))) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {
@@ -136,7 +136,7 @@ pub async fn require_absent(leaders: &Leaders, name: &TopicName) -> Result<(), M
 }
 
 /// Creates topics that may exist already.
-pub async fn create(leaders: &Leaders, topics: &[NewTopic]) -> Result<(), MirrorError> {
+pub(crate) async fn create(leaders: &Leaders, topics: &[NewTopic]) -> Result<(), MirrorError> {
     let created = leaders.admin.create_topics(topics, false).await;
     for (topic, created) in created.map_err(failed(Step::CreateTopics))? {
         let Err(error) = created else { continue };

@@ -28,7 +28,7 @@ use crate::offset_map::OffsetMap;
 use crate::target::Access;
 use crate::topic::{Extent, Partition, Piece, Positions, Topic};
 
-pub struct Writer {
+pub(crate) struct Writer {
     pub(super) leaders: Leaders,
     access: Access,
     pub(super) state: State,
@@ -46,7 +46,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    pub async fn open(
+    pub(crate) async fn open(
         client: &Client,
         mirror: &str,
         access: Access,
@@ -68,22 +68,22 @@ impl Writer {
         })
     }
 
-    pub fn topic_ids(&self) -> impl Iterator<Item = (TopicName, TopicId)> {
+    pub(crate) fn topic_ids(&self) -> impl Iterator<Item = (TopicName, TopicId)> {
         self.leaders.topics.values().map(|topic| (topic.name.clone(), topic.id))
     }
 
-    pub fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
+    pub(crate) fn translate(&self, partition: &Partition, offset: i64) -> Option<i64> {
         let map = self.maps.get(partition).filter(|_| self.checked.contains(partition))?;
         Some(map.target_of(offset))
     }
 
-    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+    pub(crate) fn origin(&self, partition: &Partition) -> Option<i64> {
         self.maps.get(partition).filter(|_| self.checked.contains(partition))?.origin()
     }
 
     /// Refuses a topic that is its own source, and one that has lost the id in `known`: a mirror
     /// that runs does not undo the deletion of a topic.
-    pub async fn check_ids(
+    pub(crate) async fn check_ids(
         &self,
         topics: &[Topic],
         known: &BTreeMap<TopicName, TopicId>,
@@ -105,7 +105,7 @@ impl Writer {
         Ok(())
     }
 
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &mut self,
         topics: &[Topic],
         job: &MirrorJob,
@@ -302,7 +302,7 @@ impl Writer {
     }
 
     /// Stores the offsets of `pieces`, and meanwhile sends the pieces of the call before.
-    pub async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
+    pub(crate) async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), MirrorError> {
         let (mut entries, mut planned) = (Vec::new(), Vec::new());
         for Piece { partition, batches, next } in pieces {
             let (Some(map), Some(link)) =

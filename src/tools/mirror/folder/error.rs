@@ -51,7 +51,7 @@ impl FolderError {
 }
 
 /// Makes a [`FolderError::Io`]. `action` is a verb, such as `read`.
-pub fn cannot(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError {
+pub(crate) fn cannot(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError {
     move |source| FolderError::Io { action, path: path.to_owned(), source }
 }
 

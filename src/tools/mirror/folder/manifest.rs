@@ -13,13 +13,13 @@ use super::error::{FolderError, ManifestFault, cannot};
 use super::private_file;
 use crate::topic::{Group, Groups, Partition, named};
 
-pub const FILE: &str = "mirror.json";
-pub const NEXT_FILE: &str = "mirror.json.next";
-pub const FORMAT: u32 = 1;
+pub(crate) const FILE: &str = "mirror.json";
+pub(crate) const NEXT_FILE: &str = "mirror.json.next";
+pub(crate) const FORMAT: u32 = 1;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Manifest {
+pub(crate) struct Manifest {
     format: u32,
     /// The cluster that the records come from.
     pub cluster_id: String,
@@ -38,7 +38,7 @@ pub struct Manifest {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StoredTopic {
+pub(crate) struct StoredTopic {
     pub id: String,
     pub replication_factor: usize,
     /// `None` if the mirror was not allowed to read them.
@@ -54,7 +54,7 @@ pub struct StoredTopic {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StoredPartition {
+pub(crate) struct StoredPartition {
     pub start: i64,
     /// The next offset to read from the source.
     pub end: i64,
@@ -63,7 +63,7 @@ pub struct StoredPartition {
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Segment {
+pub(crate) struct Segment {
     pub base_offset: i64,
     /// Further bytes in the file are from an interrupted run.
     pub bytes: u64,
@@ -71,17 +71,17 @@ pub struct Segment {
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StoredOffset {
+pub(crate) struct StoredOffset {
     pub offset: i64,
     pub metadata: String,
 }
 
-pub fn segment_path(folder: &Path, partition: &Partition, base_offset: i64) -> PathBuf {
+pub(crate) fn segment_path(folder: &Path, partition: &Partition, base_offset: i64) -> PathBuf {
     folder.join(named(partition)).join(format!("{base_offset:020}.log"))
 }
 
 /// `None` if the file is missing.
-pub fn read_file<T>(
+pub(crate) fn read_file<T>(
     path: PathBuf,
     parse: fn(&[u8]) -> Result<T, ManifestFault>,
 ) -> Result<Option<T>, FolderError> {
@@ -94,7 +94,7 @@ pub fn read_file<T>(
 }
 
 /// A power loss leaves the old or the new file.
-pub fn replace_file(
+pub(crate) fn replace_file(
     folder: &Path,
     name: &str,
     content: &impl Serialize,
@@ -135,7 +135,7 @@ pub fn incomplete_partitions(path: &Path) -> Result<Vec<(Partition, FolderError)
 }
 
 impl Manifest {
-    pub fn new(cluster_id: String) -> Manifest {
+    pub(crate) fn new(cluster_id: String) -> Manifest {
         let (topics, groups, share_groups, share_configs) = Default::default();
         Manifest {
             format: FORMAT,
@@ -149,7 +149,7 @@ impl Manifest {
     }
 
     /// `None` if the folder has no manifest.
-    pub fn read(folder: &Path) -> Result<Option<Manifest>, FolderError> {
+    pub(crate) fn read(folder: &Path) -> Result<Option<Manifest>, FolderError> {
         read_file(folder.join(FILE), Manifest::parse)
     }
 
@@ -178,11 +178,11 @@ impl Manifest {
         Ok(manifest)
     }
 
-    pub fn write(&self, folder: &Path) -> Result<(), FolderError> {
+    pub(crate) fn write(&self, folder: &Path) -> Result<(), FolderError> {
         replace_file(folder, FILE, self)
     }
 
-    pub fn to_groups(&self) -> Result<Groups, FolderError> {
+    pub(crate) fn to_groups(&self) -> Result<Groups, FolderError> {
         let mut groups = Groups::new();
         for (group, of_topics) in &self.groups {
             let Group { is_share, offsets, configs } = groups.entry(group.clone()).or_default();
@@ -200,16 +200,23 @@ impl Manifest {
         Ok(groups)
     }
 
-    pub fn partition(&self, (topic, number): &Partition) -> Option<&StoredPartition> {
+    pub(crate) fn partition(&self, (topic, number): &Partition) -> Option<&StoredPartition> {
         self.topics.get(topic.as_str())?.partitions.get(usize::try_from(*number).ok()?)
     }
 
-    pub fn partition_mut(&mut self, (topic, number): &Partition) -> Option<&mut StoredPartition> {
+    pub(crate) fn partition_mut(
+        &mut self,
+        (topic, number): &Partition,
+    ) -> Option<&mut StoredPartition> {
         self.topics.get_mut(topic.as_str())?.partitions.get_mut(usize::try_from(*number).ok()?)
     }
 
     /// Checks that the segments of a partition have all their bytes.
-    pub fn check_segments(&self, folder: &Path, partition: &Partition) -> Result<(), FolderError> {
+    pub(crate) fn check_segments(
+        &self,
+        folder: &Path,
+        partition: &Partition,
+    ) -> Result<(), FolderError> {
         for segment in self.partition(partition).iter().flat_map(|it| &it.segments) {
             let path = segment_path(folder, partition, segment.base_offset);
             let (topic, wanted) = (partition.0.clone(), segment.bytes);

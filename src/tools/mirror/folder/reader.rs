@@ -27,7 +27,7 @@ struct Bookmark {
     floor: i64,
 }
 
-pub struct Reader {
+pub(crate) struct Reader {
     folder: PathBuf,
     manifest: Manifest,
     bookmarks: BTreeMap<Partition, Bookmark>,
@@ -41,7 +41,7 @@ fn manifest_of(folder: &Path) -> Result<Manifest, FolderError> {
 }
 
 impl Reader {
-    pub fn open(folder: &Path) -> Result<Reader, FolderError> {
+    pub(crate) fn open(folder: &Path) -> Result<Reader, FolderError> {
         let manifest = manifest_of(folder)?;
         Ok(Reader {
             folder: folder.to_owned(),
@@ -52,20 +52,20 @@ impl Reader {
         })
     }
 
-    pub fn cluster_id(&self) -> String {
+    pub(crate) fn cluster_id(&self) -> String {
         self.manifest.cluster_id.clone()
     }
 
-    pub fn registry_topic(&self) -> Option<String> {
+    pub(crate) fn registry_topic(&self) -> Option<String> {
         self.manifest.registry_topic.clone()
     }
 
-    pub fn stored_bytes(&self, partition: &Partition) -> Option<u64> {
+    pub(crate) fn stored_bytes(&self, partition: &Partition) -> Option<u64> {
         let segments = &self.manifest.partition(partition)?.segments;
         Some(segments.iter().map(|it| it.bytes).fold(0, u64::saturating_add))
     }
 
-    pub fn survey(
+    pub(crate) fn survey(
         &mut self,
         is_selected: &dyn Fn(&str) -> bool,
     ) -> Result<(Vec<Topic>, Groups), FolderError> {
@@ -95,7 +95,7 @@ impl Reader {
     }
 
     /// The first offset at or after `time`, in the partitions that have one.
-    pub fn offsets_at(
+    pub(crate) fn offsets_at(
         &mut self,
         time: Millis,
         partitions: &[(Partition, Extent)],
@@ -121,7 +121,11 @@ impl Reader {
         Ok(found)
     }
 
-    pub fn read(&mut self, from: &Positions, each: usize) -> Result<Vec<Piece>, FolderError> {
+    pub(crate) fn read(
+        &mut self,
+        from: &Positions,
+        each: usize,
+    ) -> Result<Vec<Piece>, FolderError> {
         self.round += 1;
         let (mut pieces, mut bytes) = (Vec::new(), 0);
         for (partition, position) in in_turn(from, self.round) {

@@ -11,11 +11,11 @@ use super::manifest::{self, read_file, replace_file};
 
 const FILE: &str = "schemas.json";
 
-pub type Versions = BTreeMap<i32, VersionValue>;
-pub type Subjects = BTreeMap<String, Versions>;
+pub(crate) type Versions = BTreeMap<i32, VersionValue>;
+pub(crate) type Subjects = BTreeMap<String, Versions>;
 
 /// `None` if no mirror has written the folder.
-pub fn read_subjects(folder: &Path) -> Result<Option<Subjects>, FolderError> {
+pub(crate) fn read_subjects(folder: &Path) -> Result<Option<Subjects>, FolderError> {
     let parse = |bytes: &[u8]| -> Result<Subjects, ManifestFault> {
         Ok(serde_json::from_str(&decode_text(bytes)?)?)
     };
@@ -24,6 +24,6 @@ pub fn read_subjects(folder: &Path) -> Result<Option<Subjects>, FolderError> {
 }
 
 /// The caller's [`super::Writer`] holds the lock of the folder.
-pub fn write_subjects(folder: &Path, subjects: &Subjects) -> Result<(), FolderError> {
+pub(crate) fn write_subjects(folder: &Path, subjects: &Subjects) -> Result<(), FolderError> {
     replace_file(folder, FILE, subjects)
 }

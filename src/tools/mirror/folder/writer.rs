@@ -25,7 +25,7 @@ const SEGMENT_BYTES: u64 = 256 << 20;
 /// An interruption loses the work of this time.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 
-pub struct Writer {
+pub(crate) struct Writer {
     folder: PathBuf,
     manifest: Manifest,
     /// The locked folder; `None` if it is only inspected.
@@ -41,7 +41,11 @@ pub struct Writer {
 }
 
 impl Writer {
-    pub fn open(folder: &Path, cluster_id: String, access: Access) -> Result<Writer, FolderError> {
+    pub(crate) fn open(
+        folder: &Path,
+        cluster_id: String,
+        access: Access,
+    ) -> Result<Writer, FolderError> {
         let lock = (access == Access::Write).then(|| lock(folder)).transpose()?;
         let manifest = match Manifest::read(folder)? {
             Some(manifest) if manifest.cluster_id == cluster_id => manifest,
@@ -70,11 +74,11 @@ impl Writer {
         })
     }
 
-    pub fn origin(&self, partition: &Partition) -> Option<i64> {
+    pub(crate) fn origin(&self, partition: &Partition) -> Option<i64> {
         self.manifest.partition(partition).map(|it| it.start)
     }
 
-    pub fn prepare(&mut self, topics: &[Topic]) -> Result<Positions, FolderError> {
+    pub(crate) fn prepare(&mut self, topics: &[Topic]) -> Result<Positions, FolderError> {
         let mut positions = Positions::new();
         for topic in topics {
             let stored = self.manifest.topics.get(topic.name.as_str());
@@ -156,7 +160,7 @@ impl Writer {
         Ok(())
     }
 
-    pub fn write(&mut self, pieces: Vec<Piece>) -> Result<(), FolderError> {
+    pub(crate) fn write(&mut self, pieces: Vec<Piece>) -> Result<(), FolderError> {
         for Piece { partition, batches, next } in pieces {
             let Some(stored) = self.manifest.partition_mut(&partition) else {
                 return Err(FolderError::NotPrepared { partition });
@@ -197,7 +201,7 @@ impl Writer {
     }
 
     /// The stored offsets in `topics` that the newer `groups` lack.
-    pub fn offsets_beyond(
+    pub(crate) fn offsets_beyond(
         &self,
         groups: &Groups,
         topics: &[Topic],
@@ -213,7 +217,7 @@ impl Writer {
         Ok(stored)
     }
 
-    pub fn remove_offset(&mut self, group: &str, (topic, number): &Partition) {
+    pub(crate) fn remove_offset(&mut self, group: &str, (topic, number): &Partition) {
         let Some(topics) = self.manifest.groups.get_mut(group) else { return };
         topics.entry(topic.to_string()).or_default().remove(number);
         topics.retain(|_, partitions| !partitions.is_empty());
@@ -225,7 +229,7 @@ impl Writer {
         self.changed.get_or_insert_with(Instant::now);
     }
 
-    pub fn store_groups(
+    pub(crate) fn store_groups(
         &mut self,
         groups: &Groups,
         topics: &[Topic],
@@ -273,7 +277,7 @@ impl Writer {
     }
 
     /// Syncs the segments, then replaces the manifest.
-    pub fn commit(&mut self) -> Result<(), FolderError> {
+    pub(crate) fn commit(&mut self) -> Result<(), FolderError> {
         if self.changed.take().is_none() {
             return Ok(());
         }

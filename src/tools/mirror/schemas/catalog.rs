@@ -11,7 +11,7 @@ use crate::folder::{self, Subjects, Versions};
 use crate::job::{MirrorJob, Place, Side};
 use crate::source::Source;
 
-pub enum Catalog<'a> {
+pub(crate) enum Catalog<'a> {
     Registry(&'a RegistryClient),
     /// Empty if the side has no schemas that the mirror can read.
     Stored(Subjects),
@@ -34,16 +34,16 @@ fn with_id(subjects: &Subjects, id: SchemaId) -> impl Iterator<Item = (&String, 
 }
 
 impl<'a> Catalog<'a> {
-    pub fn new(registry: Option<&'a RegistryClient>) -> Catalog<'a> {
+    pub(crate) fn new(registry: Option<&'a RegistryClient>) -> Catalog<'a> {
         registry.map_or(Catalog::Stored(Subjects::new()), Catalog::Registry)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         matches!(self, Catalog::Stored(subjects) if subjects.is_empty())
     }
 
     /// Reads stored schemas again, unless they include all `ids`.
-    pub async fn refresh(
+    pub(crate) async fn refresh(
         &mut self,
         job: &MirrorJob,
         side: Side,
@@ -79,7 +79,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// `subject` selects among contexts with the same id, as it does for a consumer.
-    pub async fn definition(
+    pub(crate) async fn definition(
         &self,
         id: SchemaId,
         subject: &str,
@@ -96,7 +96,7 @@ impl<'a> Catalog<'a> {
         }
     }
 
-    pub async fn subjects_of(
+    pub(crate) async fn subjects_of(
         &self,
         id: SchemaId,
         subject: &str,
@@ -113,7 +113,7 @@ impl<'a> Catalog<'a> {
     }
 
     /// Includes soft-deleted versions.
-    pub async fn versions(&self, subject: &str) -> Result<Versions, RegistryError> {
+    pub(crate) async fn versions(&self, subject: &str) -> Result<Versions, RegistryError> {
         let client = match self {
             Catalog::Registry(client) => client,
             Catalog::Stored(all) => return Ok(all.get(subject).cloned().unwrap_or_default()),
@@ -131,7 +131,7 @@ impl<'a> Catalog<'a> {
         Ok(versions)
     }
 
-    pub async fn add(
+    pub(crate) async fn add(
         &mut self,
         subject: &str,
         version: i32,

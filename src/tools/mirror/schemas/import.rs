@@ -14,7 +14,7 @@ use crate::folder::{self, Versions};
 use crate::job::{MirrorJob, Place, Side};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Lookup {
+pub(crate) enum Lookup {
     /// The target has the schema, or will get it.
     Present,
     /// The mirror cannot reach the schemas of a side.
@@ -23,7 +23,7 @@ pub enum Lookup {
     Unknown,
 }
 
-pub struct Import<'a> {
+pub(crate) struct Import<'a> {
     job: &'a MirrorJob,
     purpose: Purpose,
     from: Catalog<'a>,
@@ -40,7 +40,7 @@ struct SubjectCopy {
 }
 
 impl<'a> Import<'a> {
-    pub fn new(job: &'a MirrorJob, purpose: Purpose) -> Import<'a> {
+    pub(crate) fn new(job: &'a MirrorJob, purpose: Purpose) -> Import<'a> {
         let [from, to] =
             [&job.registries.from, &job.registries.to].map(|it| Catalog::new(it.as_ref()));
         Import { job, purpose, from, to, begun: HashMap::new(), has_added: false }
@@ -50,24 +50,24 @@ impl<'a> Import<'a> {
         matches!(self.job.to, Place::Folder(_))
     }
 
-    pub fn can_write(&self) -> bool {
+    pub(crate) fn can_write(&self) -> bool {
         self.is_backup() || self.job.registries.to.is_some()
     }
 
     /// Subjects may have got versions since the last lookups.
-    pub fn begin(&mut self) {
+    pub(crate) fn begin(&mut self) {
         self.begun.clear();
     }
 
     /// Reads the stored schemas of a side again if they lack one of the ids.
-    pub async fn refresh(&mut self, ids: &HashSet<SchemaId>) -> Result<(), MirrorError> {
+    pub(crate) async fn refresh(&mut self, ids: &HashSet<SchemaId>) -> Result<(), MirrorError> {
         let ids = Vec::from_iter(ids.iter().copied());
         self.from.refresh(self.job, Side::Source, &ids).await?;
         self.to.refresh(self.job, Side::Target, &ids).await
     }
 
     /// `usual` is the subject that is named after the topic, and `renamed` its name on the target.
-    pub async fn id(
+    pub(crate) async fn id(
         &mut self,
         id: SchemaId,
         usual: &str,
@@ -113,7 +113,7 @@ impl<'a> Import<'a> {
     }
 
     /// Refuses an id that the source does not show, unless it may be binary data or does no harm.
-    pub async fn check_unknown(
+    pub(crate) async fn check_unknown(
         &self,
         id: SchemaId,
         usual: &str,

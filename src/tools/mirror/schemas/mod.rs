@@ -56,7 +56,7 @@ pub enum SchemaFault {
 
 /// Decides about a schema that the target lacks: it is copied, accepted, or a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Purpose {
+pub(crate) enum Purpose {
     Copy,
     Plan,
     Verify,
@@ -115,7 +115,7 @@ struct Outage {
 }
 
 /// The schemas of one attempt.
-pub struct Schemas<'a> {
+pub(crate) struct Schemas<'a> {
     job: &'a MirrorJob,
     import: Import<'a>,
     /// Whether the sides share their registry, or the mirror copies its topic.
@@ -130,14 +130,14 @@ pub struct Schemas<'a> {
 }
 
 impl<'a> Schemas<'a> {
-    pub fn new(job: &'a MirrorJob, purpose: Purpose) -> Schemas<'a> {
+    pub(crate) fn new(job: &'a MirrorJob, purpose: Purpose) -> Schemas<'a> {
         let is_settled = job.is_one_cluster() && !job.registries.has_both();
         let (import, (sampled, fields, with_schemas)) =
             (Import::new(job, purpose), Default::default());
         Schemas { job, import, is_settled, sampled, fields, with_schemas, outage: None }
     }
 
-    pub async fn on_survey(&mut self, topics: &[Topic]) -> Result<(), MirrorError> {
+    pub(crate) async fn on_survey(&mut self, topics: &[Topic]) -> Result<(), MirrorError> {
         self.sampled.clear();
         self.outage.take_if(|outage| outage.retry_at <= Instant::now());
         if let Some(topic) = topics.iter().find(|it| it.holds_schemas && !self.is_settled) {
@@ -150,12 +150,12 @@ impl<'a> Schemas<'a> {
     }
 
     /// Whether the target needs no single schemas.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.is_settled
     }
 
     /// Examines the first batch of a piece, and later the partition's next new batch all the same.
-    pub async fn sample(&mut self, piece: Piece) -> Result<(), MirrorError> {
+    pub(crate) async fn sample(&mut self, piece: Piece) -> Result<(), MirrorError> {
         let examined = self.carry(std::slice::from_ref(&piece)).await;
         self.sampled.remove(&piece.partition);
         examined
@@ -167,11 +167,11 @@ impl<'a> Schemas<'a> {
     }
 
     /// Whether the topic's records must wait for a registry.
-    pub fn holds_back(&self, topic: &TopicName) -> bool {
+    pub(crate) fn holds_back(&self, topic: &TopicName) -> bool {
         self.outage.as_ref().is_some_and(|outage| outage.topics.contains(topic))
     }
 
-    pub fn outage(&self) -> Option<MirrorError> {
+    pub(crate) fn outage(&self) -> Option<MirrorError> {
         let Outage { cause, topics, .. } = self.outage.as_ref()?;
         let topics = topics.iter().map(ToString::to_string).collect();
         Some(MirrorError::RetryLimit(Transient::Registry { topics, cause: cause.clone().into() }))
@@ -179,7 +179,7 @@ impl<'a> Schemas<'a> {
 
     /// Decoding costs more than copying. So unless the user has named a registry, one batch of each
     /// partition decides whether the others are examined.
-    pub async fn carry(&mut self, pieces: &[Piece]) -> Result<(), MirrorError> {
+    pub(crate) async fn carry(&mut self, pieces: &[Piece]) -> Result<(), MirrorError> {
         let Registries { from, to } = &self.job.registries;
         let reads_all = self.imports() && (from.is_some() || to.is_some());
         for Piece { partition, batches, .. } in pieces {
@@ -202,7 +202,7 @@ impl<'a> Schemas<'a> {
     }
 
     /// The outage of a registry is no error here: see [`Self::holds_back`].
-    pub async fn examine(
+    pub(crate) async fn examine(
         &mut self,
         topic: &TopicName,
         records: &[Record],

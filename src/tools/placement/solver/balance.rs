@@ -7,7 +7,7 @@ use klog_base::Order as _;
 
 /// A way to relieve a broker: of `partition`, at the expense of `to`.
 #[derive(Clone, Copy)]
-pub struct Step {
+pub(crate) struct Step {
     pub partition: usize,
     pub from: i32,
     pub to: i32,
@@ -16,22 +16,22 @@ pub struct Step {
 /// The possible steps between each pair of brokers, cheapest first. A change of one partition updates
 /// only its own steps, so a plan costs in proportion to the partitions.
 #[derive(Default)]
-pub struct Steps(BTreeMap<(i32, i32), BTreeSet<(i64, usize)>>);
+pub(crate) struct Steps(BTreeMap<(i32, i32), BTreeSet<(i64, usize)>>);
 
 impl Steps {
-    pub fn add(&mut self, steps: Vec<(i64, Step)>) {
+    pub(crate) fn add(&mut self, steps: Vec<(i64, Step)>) {
         for (cost, Step { partition, from, to }) in steps {
             self.0.entry((from, to)).or_default().insert((cost, partition));
         }
     }
 
-    pub fn remove(&mut self, steps: Vec<(i64, Step)>) {
+    pub(crate) fn remove(&mut self, steps: Vec<(i64, Step)>) {
         for (cost, Step { partition, from, to }) in steps {
             self.0.entry((from, to)).or_default().remove(&(cost, partition));
         }
     }
 
-    pub fn cheapest(&self) -> BTreeMap<(i32, i32), Step> {
+    pub(crate) fn cheapest(&self) -> BTreeMap<(i32, i32), Step> {
         let first = |(&(from, to), steps): (&(i32, i32), &BTreeSet<(i64, usize)>)| {
             Some(((from, to), Step { partition: steps.first()?.1, from, to }))
         };
@@ -58,7 +58,7 @@ impl Steps {
 
 /// Moves replicas until all brokers have the same number, give or take one, as far as racks allow it.
 /// Only replicas that `may_leave` their broker move.
-pub fn replicas(layout: &mut Layout<'_>, may_leave: impl Fn(usize, i32) -> bool) {
+pub(crate) fn replicas(layout: &mut Layout<'_>, may_leave: impl Fn(usize, i32) -> bool) {
     let mut steps = Steps::of_replicas(layout, &may_leave);
     while let Some(path) = path(layout.load(), &steps.cheapest()) {
         // From the end, so that each broker has room before it gets a replica.
@@ -72,7 +72,7 @@ pub fn replicas(layout: &mut Layout<'_>, may_leave: impl Fn(usize, i32) -> bool)
 }
 
 /// Evens out the load that the topic and `others` make together. The topic itself stays as even as it is.
-pub fn beside(
+pub(crate) fn beside(
     layout: &mut Layout<'_>,
     others: &BTreeMap<i32, usize>,
     may_change: impl Fn(usize) -> bool,
@@ -116,7 +116,10 @@ fn moves(
 
 /// The shortest way from a broker to one with at least two fewer: from the most loaded broker that has
 /// one. The brokers in between keep their number.
-pub fn path(load: &BTreeMap<i32, usize>, steps: &BTreeMap<(i32, i32), Step>) -> Option<Vec<Step>> {
+pub(crate) fn path(
+    load: &BTreeMap<i32, usize>,
+    steps: &BTreeMap<(i32, i32), Step>,
+) -> Option<Vec<Step>> {
     let mut sources: Vec<(usize, i32)> = load.iter().map(|(id, load)| (*load, *id)).collect();
     sources.order_by(|a, b| b.cmp(a));
     let least = load.values().min().copied()?;

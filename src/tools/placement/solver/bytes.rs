@@ -10,7 +10,7 @@ use klog_base::Order as _;
 const TOLERATED: i64 = 16 << 20;
 
 /// `topics` has the number of each partition's topic.
-pub fn even_out(layout: &mut Layout<'_>, topics: &[usize]) {
+pub(crate) fn even_out(layout: &mut Layout<'_>, topics: &[usize]) {
     let mut bytes: BTreeMap<i32, i64> = layout.load().keys().map(|id| (*id, 0)).collect();
     let mut counts: BTreeMap<(usize, i32), usize> = BTreeMap::new();
     for partition in layout.partitions() {

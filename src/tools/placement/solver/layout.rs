@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Broker, Replicas, TooFewBrokers};
 
-pub struct Layout<'a> {
+pub(crate) struct Layout<'a> {
     before: &'a [Replicas],
     now: Vec<Vec<i32>>,
     /// The number of each broker's rack.
@@ -15,7 +15,7 @@ pub struct Layout<'a> {
 }
 
 impl<'a> Layout<'a> {
-    pub fn new(before: &'a [Replicas], brokers: &[Broker]) -> Layout<'a> {
+    pub(crate) fn new(before: &'a [Replicas], brokers: &[Broker]) -> Layout<'a> {
         let names: BTreeSet<&Option<String>> = brokers.iter().map(|broker| &broker.rack).collect();
         let rack = |broker: &Broker| names.iter().position(|name| **name == broker.rack);
         let racks = brokers.iter().map(|it| (it.id, rack(it).unwrap_or_default())).collect();
@@ -30,36 +30,36 @@ impl<'a> Layout<'a> {
         Layout { before, now, racks, load }
     }
 
-    pub fn into_replicas(self) -> Vec<Vec<i32>> {
+    pub(crate) fn into_replicas(self) -> Vec<Vec<i32>> {
         self.now
     }
 
-    pub fn replicas(&self, partition: usize) -> &[i32] {
+    pub(crate) fn replicas(&self, partition: usize) -> &[i32] {
         &self.now[partition]
     }
 
-    pub fn partitions(&self) -> std::ops::Range<usize> {
+    pub(crate) fn partitions(&self) -> std::ops::Range<usize> {
         0..self.now.len()
     }
 
-    pub fn load(&self) -> &BTreeMap<i32, usize> {
+    pub(crate) fn load(&self) -> &BTreeMap<i32, usize> {
         &self.load
     }
 
     /// The size of one replica.
-    pub fn bytes(&self, partition: usize) -> i64 {
+    pub(crate) fn bytes(&self, partition: usize) -> i64 {
         self.before[partition].bytes
     }
 
     /// The bytes that are copied for a replica of the partition on `broker`.
-    pub fn bytes_for(&self, partition: usize, broker: i32) -> i64 {
+    pub(crate) fn bytes_for(&self, partition: usize, broker: i32) -> i64 {
         let before = &self.before[partition];
         if before.brokers.contains(&broker) { 0 } else { before.bytes }
     }
 
     /// Moves every replica of `wanted` partitions that is on no known broker. Returns the partitions
     /// that had one.
-    pub fn leave_others(
+    pub(crate) fn leave_others(
         &mut self,
         wanted: impl Fn(usize) -> bool,
     ) -> Result<BTreeSet<usize>, TooFewBrokers> {
@@ -79,7 +79,7 @@ impl<'a> Layout<'a> {
     }
 
     /// Moves replicas out of racks that have more of them than another rack needs.
-    pub fn use_racks(&mut self, wanted: impl Fn(usize) -> bool) {
+    pub(crate) fn use_racks(&mut self, wanted: impl Fn(usize) -> bool) {
         for partition in self.partitions().filter(|partition| wanted(*partition)) {
             while let Some((from, to)) = self.rack_move(partition) {
                 self.move_replica(partition, from, to);
@@ -110,7 +110,7 @@ impl<'a> Layout<'a> {
     }
 
     /// Whether a replica can move without using the racks less evenly.
-    pub fn may_move(&self, partition: usize, from: i32, to: i32) -> bool {
+    pub(crate) fn may_move(&self, partition: usize, from: i32, to: i32) -> bool {
         !self.now[partition].contains(&to)
             && self.unevenness(partition, Some((from, to))) <= self.unevenness(partition, None)
     }
@@ -127,7 +127,7 @@ impl<'a> Layout<'a> {
         known.map(|rack| racks.iter().filter(|other| *other == rack).count()).sum()
     }
 
-    pub fn move_replica(&mut self, partition: usize, from: i32, to: i32) {
+    pub(crate) fn move_replica(&mut self, partition: usize, from: i32, to: i32) {
         for broker in self.now[partition].iter_mut().filter(|broker| **broker == from) {
             *broker = to;
         }
@@ -140,7 +140,7 @@ impl<'a> Layout<'a> {
     }
 
     /// Makes `leader` the preferred leader, in place of the present one.
-    pub fn lead(&mut self, partition: usize, leader: i32) {
+    pub(crate) fn lead(&mut self, partition: usize, leader: i32) {
         let replicas = &mut self.now[partition];
         if let Some(at) = replicas.iter().position(|broker| *broker == leader) {
             replicas.swap(0, at);

@@ -7,7 +7,7 @@ use super::layout::Layout;
 
 /// Gives all brokers the same number of preferred leaders, give or take one, as far as their replicas
 /// allow it. Only changes the partitions in `may_change`.
-pub fn spread(layout: &mut Layout<'_>, may_change: impl Fn(usize) -> bool) {
+pub(crate) fn spread(layout: &mut Layout<'_>, may_change: impl Fn(usize) -> bool) {
     let mut load: BTreeMap<i32, usize> = layout.load().keys().map(|id| (*id, 0)).collect();
     let mut steps = Steps::default();
     for partition in layout.partitions() {

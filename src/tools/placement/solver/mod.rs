@@ -22,7 +22,7 @@ use self::layout::Layout;
 
 /// A broker whose replicas may stay.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broker {
+pub(crate) struct Broker {
     pub id: i32,
     /// Brokers without a rack count as one rack.
     pub rack: Option<String>,
@@ -32,7 +32,7 @@ pub struct Broker {
 
 /// The replicas of a partition, the preferred leader first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replicas {
+pub(crate) struct Replicas {
     pub brokers: Vec<i32>,
     /// The size of one replica.
     pub bytes: i64,
@@ -54,7 +54,7 @@ pub struct TooFewBrokers {
 ///
 /// # Errors
 /// If a partition has more replicas than there are brokers.
-pub fn spread(
+pub(crate) fn spread(
     topic: &[Replicas],
     wanted: impl Fn(usize) -> bool,
     brokers: &[Broker],
@@ -73,7 +73,7 @@ pub fn spread(
 ///
 /// # Errors
 /// As [`spread`].
-pub fn rebalance(
+pub(crate) fn rebalance(
     topics: &[Vec<Replicas>],
     brokers: &[Broker],
 ) -> Result<Vec<Vec<i32>>, TooFewBrokers> {
@@ -112,7 +112,10 @@ pub fn rebalance(
 ///
 /// # Errors
 /// As [`spread`].
-pub fn drain(partitions: &[Replicas], brokers: &[Broker]) -> Result<Vec<Vec<i32>>, TooFewBrokers> {
+pub(crate) fn drain(
+    partitions: &[Replicas],
+    brokers: &[Broker],
+) -> Result<Vec<Vec<i32>>, TooFewBrokers> {
     let mut layout = Layout::new(partitions, brokers);
     let moved: BTreeSet<usize> = layout.leave_others(|_| true)?;
     let is_new = |partition: usize, broker: i32| {

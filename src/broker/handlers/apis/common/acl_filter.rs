@@ -8,7 +8,7 @@ use klog_wire::delete_acls::DeleteAclsFilter;
 use klog_wire::describe_acls::DescribeAclsRequest;
 
 /// ACLs cannot be used without an authorizer.
-pub fn check_enabled(node: &Node) -> Result<(), ApiError> {
+pub(crate) fn check_enabled(node: &Node) -> Result<(), ApiError> {
     match &node.authorizer {
         Some(_) => Ok(()),
         None => Err(ApiError::new(

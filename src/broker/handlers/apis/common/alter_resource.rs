@@ -21,7 +21,7 @@ pub type Wanted = ((i8, ByteString), Result<Vec<(String, ConfigOp)>, ApiError>);
 
 /// Changes the configs of each resource. `replace` unsets the configs that are not named.
 /// `validate_only` changes nothing.
-pub async fn change_each(
+pub(crate) async fn change_each(
     node: &Arc<Node>,
     wanted: Vec<Wanted>,
     replace: bool,

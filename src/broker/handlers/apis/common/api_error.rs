@@ -35,7 +35,7 @@ impl From<SubmitError> for ApiError {
 }
 
 /// The error code and message of a result, as in responses.
-pub fn error_fields<T>(result: &Result<T, ApiError>) -> (i16, Option<ByteString>) {
+pub(crate) fn error_fields<T>(result: &Result<T, ApiError>) -> (i16, Option<ByteString>) {
     match result {
         Ok(_) => (ErrorCode::None.to_wire(), None),
         Err(failure) => (

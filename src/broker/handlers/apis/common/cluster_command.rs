@@ -24,6 +24,6 @@ where
 }
 
 /// The error code of a refused command, for a response.
-pub fn code_of(answer: &Result<ClusterAnswer, SubmitError>) -> i16 {
+pub(crate) fn code_of(answer: &Result<ClusterAnswer, SubmitError>) -> i16 {
     answer.as_ref().err().map_or(ErrorCode::None, SubmitError::code).to_wire()
 }

@@ -9,7 +9,7 @@ use klog_config::{DEAD_LETTER_COPIES, DEAD_LETTER_TOPIC};
 use klog_image::{ConfigResource, effective_config};
 
 /// Keys with their new values. The value of a key that the request unsets is empty.
-pub type Changes<'a> = [(&'a str, &'a str)];
+pub(crate) type Changes<'a> = [(&'a str, &'a str)];
 
 /// The error code, and a message that names the missing right.
 type Refusal = (ErrorCode, String);
@@ -18,7 +18,11 @@ fn needs(effect: &str, right: &str, name: &str) -> impl FnOnce(ErrorCode) -> Ref
     move |code| (code, format!("{effect} needs permission to {right} {}", shortened(name, 300)))
 }
 
-pub fn check_topic(access: &Access, name: &str, changes: &Changes<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_topic(
+    access: &Access,
+    name: &str,
+    changes: &Changes<'_>,
+) -> Result<(), Refusal> {
     let has = |wanted: &str| changes.iter().any(|(key, _)| *key == wanted);
     if has(RESTORE_KEY) {
         check_creation(access, name).map_err(needs("undeleting", "create topic", name))?;
@@ -32,7 +36,11 @@ pub fn check_topic(access: &Access, name: &str, changes: &Changes<'_>) -> Result
 
 /// Keeping dead letters as they are, or turning them off, needs no further right. The handler
 /// refuses a key that is given twice.
-pub fn check_group(access: &Access, group: &str, changes: &Changes<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_group(
+    access: &Access,
+    group: &str,
+    changes: &Changes<'_>,
+) -> Result<(), Refusal> {
     let stored = access.image.configs(&ConfigResource::group(group));
     let before_and_after = |key: &str| {
         let before = stored.and_then(|all| all.get(key)).map_or("", |value| value.trim());

@@ -21,7 +21,7 @@ pub const BROKER: i8 = 4;
 /// The resource type of a broker's log levels.
 pub const BROKER_LOGGER: i8 = 8;
 /// The resource type of subscriptions to the metrics of clients.
-pub const CLIENT_METRICS: i8 = 16;
+pub(crate) const CLIENT_METRICS: i8 = 16;
 
 const STORED_DOC: &str = "This Kafka config has no effect in klog, which stores it unchanged.";
 
@@ -125,7 +125,7 @@ fn named(name: &'static str) -> ByteString {
 }
 
 /// The configs of a topic with these overrides.
-pub fn topic_entries(
+pub(crate) fn topic_entries(
     broker: &BrokerConfig,
     image: &Image,
     overrides: &BTreeMap<String, String>,
@@ -172,7 +172,7 @@ pub fn topic_entries(
 }
 
 /// The configs of a group with these overrides.
-pub fn group_entries(
+pub(crate) fn group_entries(
     broker: &BrokerConfig,
     image: &Image,
     overrides: &BTreeMap<String, String>,
@@ -195,7 +195,10 @@ pub fn group_entries(
 }
 
 /// The configs of a subscription to the metrics of clients.
-pub fn client_metrics_entries(image: &Image, name: &str) -> Result<Vec<ConfigEntry>, ApiError> {
+pub(crate) fn client_metrics_entries(
+    image: &Image,
+    name: &str,
+) -> Result<Vec<ConfigEntry>, ApiError> {
     check_subscription(name)?;
     let own = image.configs(&ConfigResource { kind: CLIENT_METRICS, name: name.to_owned() });
     let entry = |spec: &klog_config::KeySpec| {
@@ -208,7 +211,7 @@ pub fn client_metrics_entries(image: &Image, name: &str) -> Result<Vec<ConfigEnt
     Ok(klog_config::CLIENT_METRICS_KEYS.iter().map(entry).collect())
 }
 
-pub fn check_subscription(name: &str) -> Result<(), ApiError> {
+pub(crate) fn check_subscription(name: &str) -> Result<(), ApiError> {
     match name.is_empty() {
         true => Err(ApiError::new(ErrorCode::InvalidRequest, "a subscription needs a name")),
         false => Ok(()),
@@ -216,7 +219,7 @@ pub fn check_subscription(name: &str) -> Result<(), ApiError> {
 }
 
 /// The configs of this broker.
-pub fn broker_entries(broker: &BrokerConfig, image: &Image) -> Vec<ConfigEntry> {
+pub(crate) fn broker_entries(broker: &BrokerConfig, image: &Image) -> Vec<ConfigEntry> {
     let broker_values = BrokerValues::of(broker, image);
     let mut entries: Vec<ConfigEntry> = known_broker_keys()
         .map(|known| {
@@ -245,7 +248,7 @@ pub fn broker_entries(broker: &BrokerConfig, image: &Image) -> Vec<ConfigEntry> 
 }
 
 /// The configs that were set on all brokers at run time.
-pub fn dynamic_defaults(image: &Image) -> Vec<ConfigEntry> {
+pub(crate) fn dynamic_defaults(image: &Image) -> Vec<ConfigEntry> {
     let set = image.configs(&ConfigResource::broker("")).into_iter().flatten();
     let entry = |(name, value): (&String, &String)| {
         let source = ConfigSource::DynamicDefault;
@@ -366,7 +369,7 @@ impl<'a> BrokerValues<'a> {
 ///
 /// # Errors
 /// INVALID_REQUEST for any other name.
-pub fn check_broker(node_id: i32, name: &str) -> Result<(), ApiError> {
+pub(crate) fn check_broker(node_id: i32, name: &str) -> Result<(), ApiError> {
     if name.parse() == Ok(node_id) {
         return Ok(());
     }

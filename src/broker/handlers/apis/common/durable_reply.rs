@@ -7,7 +7,7 @@ use klog_partition::Unacknowledged;
 
 /// An answer that waits until the records that it reveals are committed. If they cannot be,
 /// `refuse` turns it into one with this error.
-pub fn once_durable<T>(
+pub(crate) fn once_durable<T>(
     durable: impl IntoIterator<Item = Unacknowledged>,
     response: T,
     refuse: impl FnOnce(T, ErrorCode) -> T + Send + 'static,

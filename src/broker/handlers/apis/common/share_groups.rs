@@ -40,7 +40,7 @@ pub async fn initialize(node: &Arc<Node>, pending: PendingChange) -> Outcomes {
 }
 
 /// Runs work to its end, even if the client disconnects.
-pub fn to_its_end<T: Send + 'static>(
+pub(crate) fn to_its_end<T: Send + 'static>(
     work: impl Future<Output = Result<T, ConsumerGroupError>> + Send + 'static,
 ) -> impl Future<Output = Result<T, ConsumerGroupError>> {
     let task = tokio::spawn(work);

@@ -16,10 +16,10 @@ use klog_image::{
 };
 
 /// The time in responses with an error.
-pub const NO_TIME: i64 = -1;
+pub(crate) const NO_TIME: i64 = -1;
 
 /// Only a client that has proved who it is can have tokens, and a token cannot make others.
-pub fn check_client(origin: &Origin) -> Result<(), ErrorCode> {
+pub(crate) fn check_client(origin: &Origin) -> Result<(), ErrorCode> {
     match origin.may_use_tokens() {
         true => Ok(()),
         false => Err(ErrorCode::DelegationTokenRequestNotAllowed),
@@ -60,7 +60,7 @@ pub async fn delete_expired(node: Arc<Node>) {
 }
 
 /// Changes when the token with this HMAC expires. Returns the error code and the new time.
-pub async fn set_expiry(
+pub(crate) async fn set_expiry(
     node: &Node,
     origin: Origin,
     hmac: &[u8],

@@ -12,9 +12,9 @@ use klog_config::Topology;
 use klog_dispatch::Node;
 use klog_image::{Command, ConfigOp, TrashCommand, TrashTime};
 
-pub const TRASH_KEY: &str = "klog.trash";
-pub const RESTORE_KEY: &str = "klog.trash.restore";
-pub const PURGE_KEY: &str = "klog.trash.purge";
+pub(crate) const TRASH_KEY: &str = "klog.trash";
+pub(crate) const RESTORE_KEY: &str = "klog.trash.restore";
+pub(crate) const PURGE_KEY: &str = "klog.trash.purge";
 
 /// `klog.trash` says why deleted topics skip the trash, and is empty if they do not. Each
 /// `klog.trash.ID` is `NAME PARTITIONS DELETED_MS EXPIRES_MS`.
@@ -36,7 +36,7 @@ pub fn list(node: &Node) -> Vec<(String, String)> {
 }
 
 /// The name of the deleted topic, if this is an entry of [`list`] for one.
-pub fn listed_topic<'a>(key: &str, value: Option<&'a str>) -> Option<&'a str> {
+pub(crate) fn listed_topic<'a>(key: &str, value: Option<&'a str>) -> Option<&'a str> {
     TopicId::parse(key.strip_prefix(TRASH_KEY)?.strip_prefix('.')?)?;
     value?.split(' ').next()
 }

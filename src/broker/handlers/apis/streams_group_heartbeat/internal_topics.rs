@@ -20,7 +20,10 @@ const WAIT: Duration = Duration::from_secs(2);
 ///
 /// # Errors
 /// The first failure, for the member's log.
-pub async fn create<R: Request>(call: &Call<R>, topics: Vec<InternalTopic>) -> Result<(), String> {
+pub(crate) async fn create<R: Request>(
+    call: &Call<R>,
+    topics: Vec<InternalTopic>,
+) -> Result<(), String> {
     let mut partitions = 0;
     let fitting = topics.into_iter().enumerate().take_while(|(at, topic)| {
         partitions += topic.partitions;

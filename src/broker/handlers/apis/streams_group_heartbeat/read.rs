@@ -15,7 +15,7 @@ use klog_wire::streams_group_heartbeat::{self as wire, StreamsGroupHeartbeatRequ
 
 /// # Errors
 /// INVALID_REQUEST for a request that no heartbeat can express.
-pub fn heartbeat(
+pub(crate) fn heartbeat(
     call: &Call<StreamsGroupHeartbeatRequest>,
 ) -> Result<StreamsHeartbeat, ConsumerGroupError> {
     let request = &call.request;

@@ -19,7 +19,7 @@ use super::shared::{BROKERS, SharedSettings};
 use crate::joining::addresses::{HOST, PORT, controller_address, loopback_listeners};
 
 /// The name of the listener for controllers.
-pub const CONTROLLER: &str = "CONTROLLER";
+pub(crate) const CONTROLLER: &str = "CONTROLLER";
 /// The client properties of an administrator.
 const ADMIN: &str = "admin.properties";
 /// More voters only make decisions slower.
@@ -112,7 +112,7 @@ impl Addresses {
 }
 
 /// The port of one of the [`Addresses`].
-pub fn port_of(address: &str) -> u16 {
+pub(crate) fn port_of(address: &str) -> u16 {
     Listener::parse(address).map_or(0, |listener| listener.port)
 }
 

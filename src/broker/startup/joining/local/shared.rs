@@ -10,7 +10,7 @@ use super::folder::{Addresses, CONTROLLER, port_of};
 use crate::joining::addresses::{HOST, LOOPBACK};
 
 /// The name of the listener for other brokers.
-pub const BROKERS: &str = "BROKERS";
+pub(crate) const BROKERS: &str = "BROKERS";
 /// The user of the nodes, which may do everything.
 const USER: &str = "klog-nodes";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
