@@ -28,7 +28,6 @@ mod other_tools;
 mod output;
 mod producer_args;
 mod profile;
-mod queue;
 mod reach;
 mod refusal;
 mod schemas;

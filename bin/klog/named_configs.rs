@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
 use crate::output::{Outcome, Row, Rows, or_dash};
-use crate::{config_keys, queue, values};
+use crate::{config_keys, values};
 
 /// Show or change the configs of groups
 ///
@@ -104,7 +104,7 @@ async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyho
             && changes.iter().any(|it| it.name.starts_with("errors.deadletterqueue."))
             && let Ok(configs) = QueueConfigs::read(&admin, name).await
         {
-            queue::check_dead_letters(&admin, name, &configs).await;
+            klog_queue::configs::check_dead_letters(&admin, name, &configs).await;
         }
         let mut outcome = Outcome::new(dry_run, common.format);
         for ConfigChange { name: key, value, .. } in changes {

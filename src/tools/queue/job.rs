@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
-use anyhow::Context as _;
 use bytes::Bytes;
 use klog_client::ShareRecord;
 use rustix::io::ioctl_fionread;
@@ -20,6 +19,8 @@ use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
+
+use crate::QueueError;
 
 /// Leads the group. Its stdin ends without a line if klog dies, also by kill -9.
 const GUARD: &str = "trap '' TERM INT HUP; read -r _ || kill -KILL 0";
@@ -38,7 +39,7 @@ const TRY_AGAIN: i32 = 75;
 
 /// The end of a job. Only the first three are its verdict on the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub(crate) enum Ending {
     Succeeded,
     TriesAgain,
     Rejects(ExitStatus),
@@ -71,7 +72,7 @@ impl Ending {
 }
 
 /// Dropping it kills its processes.
-pub struct Job {
+pub(crate) struct Job {
     guard: Child,
     group: Pid,
     shell: Child,
@@ -108,40 +109,40 @@ impl JobInput {
 impl Job {
     /// # Errors
     /// If the shell cannot parse the command. Its exit code would reject every record.
-    pub async fn check_syntax(command: &str) -> anyhow::Result<()> {
+    pub(crate) async fn check_syntax(command: &str) -> Result<(), QueueError> {
         let mut shell = Command::new("sh");
         shell.args(["-n", "-c", command]).stdin(Stdio::null());
-        let status = shell.status().await.context("cannot start sh")?;
+        let status = shell.status().await.map_err(QueueError::Shell)?;
         // A signal, such as Ctrl-C, says nothing about the command.
-        anyhow::ensure!(
-            status.code().unwrap_or(0) == 0,
-            "the command of --exec has a syntax error"
-        );
-        Ok(())
+        if status.code().unwrap_or(0) == 0 { Ok(()) } else { Err(QueueError::Syntax) }
     }
 
     /// # Errors
     /// If `sh` does not start.
-    pub fn start(command: &str, held: &ShareRecord) -> anyhow::Result<Job> {
+    pub(crate) fn start(command: &str, held: &ShareRecord) -> Result<Job, QueueError> {
         let mut guard = Command::new("sh");
         guard.args(["-c", GUARD]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        let guard = guard.process_group(0).spawn().context("cannot start sh")?;
+        let guard = guard.process_group(0).spawn().map_err(QueueError::Shell)?;
         let group = guard.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-        let group = group.context("sh has ended at once")?;
+        let group = group.ok_or(QueueError::ShellEnded)?;
         let value = held.record.value.clone().unwrap_or_default();
-        let input = JobInput::feed(value.clone()).context("cannot create a pipe")?;
+        let input = JobInput::feed(value.clone()).map_err(QueueError::Pipe)?;
         let mut shell = Command::new("sh");
         shell
             .args(["-c", command])
-            .stdin(input.reader.try_clone().context("cannot create a pipe")?)
+            .stdin(input.reader.try_clone().map_err(QueueError::Pipe)?)
             .process_group(group.as_raw_nonzero().get());
         describe(&mut shell, held);
-        let shell = shell.spawn().context("cannot start sh")?;
+        let shell = shell.spawn().map_err(QueueError::Shell)?;
         Ok(Job { guard, group, shell, input: (!value.is_empty()).then_some(input) })
     }
 
     /// Waits for the job. Ends it after `limit`, or soon after `stop`.
-    pub async fn finish(mut self, limit: Option<Duration>, stop: CancellationToken) -> Ending {
+    pub(crate) async fn finish(
+        mut self,
+        limit: Option<Duration>,
+        stop: CancellationToken,
+    ) -> Ending {
         let ending = tokio::select! {
             biased;
             Ok(status) = self.shell.wait() => {
@@ -180,7 +181,7 @@ impl Job {
 }
 
 /// The script of a command such as `python3 job.py`, if the file does not exist.
-pub fn missing_script(command: &str) -> Option<&str> {
+pub(crate) fn missing_script(command: &str) -> Option<&str> {
     let words = command.trim_start().lines().next()?.split_whitespace();
     let mut words = words.skip_while(|word| *word == "exec");
     let program = words.next()?.rsplit('/').next()?;

@@ -3,18 +3,15 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use anyhow::anyhow;
+use klog_base::{TopicName, count};
 use klog_client::{
-    Acknowledgement, Admin, Client, ConsumeError, ShareConfig, ShareConsumer, ShareRecord,
+    Acknowledgement, Admin, Client, ConsumeError, Isolation, ShareConfig, ShareConsumer,
+    ShareRecord,
 };
 use klog_survey::queues::QueueConfigs;
 
-use super::args::Args;
-use super::share_group::{ShareGroup, refused};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{count, note};
+use crate::QueueError;
+use crate::share_group::{GroupStart, ShareGroup};
 
 /// klog looks for signals and for the end of the queue this often.
 pub const POLL: Duration = Duration::from_millis(250);
@@ -23,8 +20,24 @@ const STALL: Duration = Duration::from_secs(3);
 /// Kafka's default of `share.delivery.count.limit`.
 const DELIVERY_LIMIT: u16 = 5;
 
+/// The records that a member asks for, and its end.
+pub struct MemberOptions {
+    pub topics: Vec<TopicName>,
+    pub start: GroupStart,
+    /// The isolation that the group must have.
+    pub isolation: Option<Isolation>,
+    /// The member ends after so many records.
+    pub count: Option<u64>,
+    /// The member ends when the group has finished all records.
+    pub stops_when_done: bool,
+    /// The member ends after this time without a record.
+    pub idle: Option<Duration>,
+    /// Whether a [`Worker`](crate::Worker) gets the records.
+    pub has_worker: bool,
+}
+
 pub struct ShareMember {
-    pub group: ShareGroup,
+    pub(crate) group: ShareGroup,
     consumer: ShareConsumer,
     /// The records that -n still allows.
     pub left: u64,
@@ -38,27 +51,34 @@ pub struct ShareMember {
     tally: Tally,
 }
 
+/// The outcomes of a member's records.
 #[derive(Default)]
-struct Tally {
-    accepted: u64,
-    rejected: u64,
-    released: u64,
-    given_up: u64,
+pub struct Tally {
+    pub accepted: u64,
+    pub rejected: u64,
+    pub released: u64,
+    pub given_up: u64,
     /// Deleted before the group had finished them.
-    lost: u64,
+    pub lost: u64,
+    /// Rejected or given up, and kept by no dead-letter topic.
+    pub dropped: u64,
 }
 
 impl ShareMember {
-    pub async fn join(args: &Args, client: &Client, group: &str) -> anyhow::Result<ShareMember> {
-        let group = ShareGroup::prepare(Admin::new(client), group, args).await?;
+    pub async fn join(
+        client: &Client,
+        group: &str,
+        options: &MemberOptions,
+    ) -> Result<ShareMember, QueueError> {
+        let group = ShareGroup::prepare(Admin::new(client), group, options).await?;
         let mut config = ShareConfig::default();
-        config.is_limit_exact = args.exec.is_some() || args.max_messages.is_some();
+        config.is_limit_exact = options.has_worker || options.count.is_some();
         Ok(ShareMember {
             consumer: ShareConsumer::subscribe(client, &group.id, &group.topics, config),
             group,
-            left: args.max_messages.unwrap_or(u64::MAX),
-            stops_when_done: args.end,
-            idle: args.idle.map(|idle| (idle, Instant::now())),
+            left: options.count.unwrap_or(u64::MAX),
+            stops_when_done: options.stops_when_done,
+            idle: options.idle.map(|idle| (idle, Instant::now())),
             held: VecDeque::new(),
             renewed: Instant::now(),
             idle_since: None,
@@ -71,12 +91,12 @@ impl ShareMember {
         &mut self,
         most: usize,
         wait: Duration,
-    ) -> anyhow::Result<Option<Vec<ShareRecord>>> {
+    ) -> Result<Option<Vec<ShareRecord>>, QueueError> {
         let left = usize::try_from(self.left).unwrap_or(usize::MAX);
         self.consumer.set_max_records(most.min(left));
         let mut records = self.consumer.poll(wait).await.map_err(|error| match error {
-            ConsumeError::Client(error) => refused(&self.group.id, error),
-            other => other.into(),
+            ConsumeError::Client(error) => QueueError::refused(&self.group.id, error),
+            other => QueueError::Consume(other),
         })?;
         if let lost @ 1.. = self.consumer.take_lost() {
             let (id, records) = (&self.group.id, count(lost, "record"));
@@ -101,11 +121,11 @@ impl ShareMember {
     }
 
     /// Whether -e or --idle is given.
-    pub fn ends_by_itself(&self) -> bool {
+    pub(crate) fn ends_by_itself(&self) -> bool {
         self.stops_when_done || self.idle.is_some()
     }
 
-    async fn has_idled(&mut self) -> anyhow::Result<bool> {
+    async fn has_idled(&mut self) -> Result<bool, QueueError> {
         let Some((idle, since)) = &mut self.idle else { return Ok(false) };
         if !self.held.is_empty() || since.elapsed() < *idle {
             return Ok(false);
@@ -115,7 +135,7 @@ impl ShareMember {
         Ok(is_done || self.consumer.lock_duration().is_some())
     }
 
-    async fn is_done(&mut self) -> anyhow::Result<bool> {
+    async fn is_done(&mut self) -> Result<bool, QueueError> {
         let is_done = self.group.is_done().await?;
         let has_fetched = self.consumer.lock_duration().is_some();
         if !is_done
@@ -145,7 +165,7 @@ impl ShareMember {
     }
 
     /// Stores and counts the outcome of a record.
-    pub async fn settle(&mut self, record: &ShareRecord, outcome: Acknowledgement) {
+    pub(crate) async fn settle(&mut self, record: &ShareRecord, outcome: Acknowledgement) {
         self.held.retain(|it| it != record);
         self.restart_idle_time();
         self.consumer.acknowledge(record, outcome);
@@ -158,7 +178,7 @@ impl ShareMember {
     }
 
     /// Whether the group gives this record up if it is released.
-    pub fn is_last_attempt(&self, record: &ShareRecord) -> bool {
+    pub(crate) fn is_last_attempt(&self, record: &ShareRecord) -> bool {
         is_last_attempt(&self.group, record)
     }
 
@@ -182,37 +202,21 @@ impl ShareMember {
         committed.is_ok()
     }
 
-    /// Gives the held records back, and leaves the group. Dropped records are omissions.
+    /// Gives the held records back, and leaves the group. `report` gets the final tally.
     ///
     /// # Errors
     /// If records remain unfinished despite their verdict.
-    pub async fn leave(self, prints_tally: bool) -> anyhow::Result<()> {
+    pub async fn leave(self, report: impl FnOnce(&Tally)) -> Result<(), QueueError> {
         let ShareMember { group, consumer, held, mut tally, .. } = self;
         let closed = consumer.give_back().await;
         for record in &held {
             tally.release(&group, record, !matches!(closed, Ok(true)));
         }
-        let Tally { accepted, rejected, released, given_up, lost } = tally;
-        if prints_tally {
-            note(format!(
-                "{accepted} accepted, {rejected} rejected, {released} released, {given_up} given up"
-            ));
-        }
-        if lost > 0 {
-            let error = anyhow!("the group has lost up to {}", count(lost, "record"));
-            omissions::add(advise(error, "add workers, or lengthen the topic's retention"));
-        }
-        let dropped = rejected + given_up;
-        if dropped > 0 && !group.has_dead_letters() {
-            let error = anyhow!(
-                "the group has dropped {}: {rejected} rejected, {given_up} given up",
-                count(dropped, "record")
-            );
-            let hint = "errors.deadletterqueue.topic.name keeps such records; `klog groups reset` reads them again";
-            omissions::add(advise(error, hint));
-        }
-        closed.map_err(explain)?;
-        if dropped > 0 && group.has_dead_letters() {
+        let failed = tally.rejected + tally.given_up;
+        tally.dropped = if group.has_dead_letters() { 0 } else { failed };
+        report(&tally);
+        closed?;
+        if failed > 0 && group.has_dead_letters() {
             group.check_dead_letters().await?;
         }
         Ok(())
@@ -235,6 +239,6 @@ fn is_last_attempt(group: &ShareGroup, record: &ShareRecord) -> bool {
     record.deliveries >= limit.unwrap_or(DELIVERY_LIMIT)
 }
 
-pub fn place(ShareRecord { record, .. }: &ShareRecord) -> String {
+pub(crate) fn place(ShareRecord { record, .. }: &ShareRecord) -> String {
     format!("{}[{}] offset {}", record.topic, record.partition, record.offset)
 }

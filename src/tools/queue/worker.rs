@@ -8,19 +8,14 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use anyhow::anyhow;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use klog_client::{Acknowledgement, ShareRecord};
 use tokio_util::sync::CancellationToken;
 
-use super::args::Args;
-use super::job::{Ending, Job, missing_script};
-use super::outlet;
-use super::share_member::{POLL, ShareMember, place};
-use crate::exit::{Ended, advise};
-use crate::output::count;
-use crate::signals::Signals;
+use crate::QueueError;
+use crate::job::{Ending, Job, missing_script};
+use crate::share_member::{POLL, ShareMember, place};
 
 /// klog looks for signals this often while jobs run.
 const TICK: Duration = Duration::from_millis(100);
@@ -31,6 +26,16 @@ const MAX_FAILURES: usize = 100;
 /// The wait for a job that could prove the command. It also keeps the restarts of a service below
 /// systemd's limit, five in ten seconds.
 const PROOF_WAIT: Duration = Duration::from_secs(3);
+
+/// The process that runs the jobs. They inherit its output.
+pub trait WorkerHost {
+    /// Whether a signal has asked the process to stop.
+    fn is_stopping(&self) -> bool;
+    /// Whether the reader of stdout or stderr has gone.
+    fn is_output_closed(&self) -> bool;
+    /// Whether stdout or stderr is a file without room.
+    fn is_output_full(&self) -> bool;
+}
 
 pub struct Worker {
     command: String,
@@ -45,7 +50,7 @@ pub struct Worker {
     last_doubt_at: Instant,
     /// The error for the first record whose program is missing. Such records stay held, so that the
     /// worker reaches those after them.
-    not_run: Option<anyhow::Error>,
+    not_run: Option<QueueError>,
 }
 
 /// A held record whose job has failed, and its outcome if the command works.
@@ -56,33 +61,42 @@ struct Doubt {
 }
 
 impl Worker {
-    /// `None` without --exec.
-    pub fn of(args: &Args) -> Option<Worker> {
-        Some(Worker {
-            command: args.exec.clone()?,
-            jobs: args.jobs.unwrap_or(1).into(),
-            limit: args.exec_timeout,
-            count: args.max_messages,
+    /// Runs up to `jobs` commands at a time, each for at most `limit`.
+    pub fn new(
+        command: String,
+        jobs: usize,
+        limit: Option<Duration>,
+        count: Option<u64>,
+    ) -> Worker {
+        Worker {
+            command,
+            jobs,
+            limit,
+            count,
             has_succeeded: false,
             failures: 0,
             doubts: Vec::new(),
             last_doubt_at: Instant::now(),
             not_run: None,
-        })
+        }
     }
 
-    pub async fn run(&mut self, member: &mut ShareMember, signals: &Signals) -> anyhow::Result<()> {
+    pub async fn run(
+        &mut self,
+        member: &mut ShareMember,
+        host: &dyn WorkerHost,
+    ) -> Result<(), QueueError> {
         Job::check_syntax(&self.command).await?;
         let (mut running, mut waiting) = (FuturesUnordered::new(), VecDeque::new());
         let stop = CancellationToken::new();
         // The reason to take no further record. Running jobs go on.
-        let mut ended: Option<anyhow::Result<()>> = None;
+        let mut ended: Option<Result<(), QueueError>> = None;
         loop {
-            if signals.received().is_some() {
+            if host.is_stopping() {
                 stop.cancel();
                 ended.get_or_insert(Ok(()));
-            } else if outlet::is_closed() {
-                ended.get_or_insert(Err(Ended::BrokenPipe.into()));
+            } else if host.is_output_closed() {
+                ended.get_or_insert(Err(QueueError::OutputClosed));
             }
             let room = self.jobs - running.len();
             if ended.is_none() && room > 0 && waiting.is_empty() && member.left > 0 {
@@ -93,7 +107,7 @@ impl Worker {
                 }
             }
             while ended.is_none()
-                && signals.received().is_none()
+                && !host.is_stopping()
                 && running.len() < self.jobs
                 && let Some(record) = waiting.pop_front()
             {
@@ -116,7 +130,7 @@ impl Worker {
                 }
             }
             if let Ok(Some((record, ending))) = tokio::time::timeout(TICK, running.next()).await
-                && let Err(error) = self.judge(member, record, ending, signals).await
+                && let Err(error) = self.judge(member, record, ending, host).await
             {
                 ended = Some(Err(error));
             }
@@ -124,7 +138,7 @@ impl Worker {
     }
 
     /// Decides whether the worker ends, now that it has no job.
-    async fn on_idle(&mut self, member: &mut ShareMember) -> Option<anyhow::Result<()>> {
+    async fn on_idle(&mut self, member: &mut ShareMember) -> Option<Result<(), QueueError>> {
         if self.has_succeeded && (member.ends_by_itself() || member.left == 0) {
             self.settle_doubts(member).await;
         }
@@ -148,13 +162,12 @@ impl Worker {
         member: &mut ShareMember,
         record: ShareRecord,
         ending: Ending,
-        signals: &Signals,
-    ) -> anyhow::Result<()> {
+        host: &dyn WorkerHost,
+    ) -> Result<(), QueueError> {
         if matches!(ending, Ending::Failed(_) | Ending::FailedUnread(_) | Ending::Killed(_)) {
             tokio::time::sleep(SIGNAL_LAG).await;
         }
         let place = place(&record);
-        let stays = |error| advise(error, format!("{place} stays in the queue"));
         let has_not_begun = matches!(ending, Ending::FailedUnread(_)) && !self.has_succeeded;
         let (outcome, cause) = match ending {
             Ending::Succeeded => {
@@ -165,15 +178,15 @@ impl Worker {
                 return Ok(());
             }
             Ending::Stopped => return Ok(()),
-            _ if signals.received().is_some() || outlet::is_closed() => return Ok(()),
-            _ if outlet::is_full() => {
-                return Err(stays(anyhow!("no space is left for the output of jobs")));
+            _ if host.is_stopping() || host.is_output_closed() => return Ok(()),
+            _ if host.is_output_full() => {
+                return Err(QueueError::OutputFull { record: place });
             }
             _ if let Some(script) = missing_script(&self.command) => {
-                return Err(stays(anyhow!("the script {script} of --exec does not exist")));
+                return Err(QueueError::MissingScript { script: script.to_owned(), record: place });
             }
             Ending::NotRun(status) => {
-                let error = stays(anyhow!("the shell cannot run the command of --exec ({status})"));
+                let error = QueueError::NotRun { status, record: place.clone() };
                 self.failures += 1;
                 if self.failures >= MAX_FAILURES || !member.group.takes_records_back().await {
                     return Err(self.not_run.take().unwrap_or(error));
@@ -210,7 +223,8 @@ impl Worker {
         if member.group.has_dead_letters() && (is_kept || self.count == Some(1)) {
             settle(member, &record, outcome, &cause).await;
             self.failures += 1;
-            return if self.failures < MAX_FAILURES { Ok(()) } else { Err(too_many_letters()) };
+            let error = QueueError::TooManyLetters { jobs: MAX_FAILURES };
+            return if self.failures < MAX_FAILURES { Ok(()) } else { Err(error) };
         }
         tracing::warn!("holding {place} until a job succeeds: {cause}");
         self.doubts.push(Doubt { record, outcome, cause });
@@ -225,22 +239,9 @@ impl Worker {
         }
     }
 
-    fn broken_command(&self) -> anyhow::Error {
-        let jobs = count(self.doubts.len(), "job");
-        let error = anyhow!(
-            "the command of --exec may be broken: {jobs} failed, and no later one succeeded"
-        );
-        let hint = "the records stay in the queue; to reject a bad record at once, exit with 65";
-        advise(error, hint)
+    fn broken_command(&self) -> QueueError {
+        QueueError::BrokenCommand { jobs: self.doubts.len() }
     }
-}
-
-fn too_many_letters() -> anyhow::Error {
-    let error = anyhow!("the command of --exec may be broken: {MAX_FAILURES} jobs failed in a row");
-    advise(
-        error,
-        "the dead-letter topic has their records; to reject a bad record without this limit, exit with 65",
-    )
 }
 
 async fn settle(

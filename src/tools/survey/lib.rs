@@ -5,6 +5,7 @@
 //! [`findings`] judge them. [`probe`] examines a single address, [`settings`] reads configs and
 //! ACLs, [`offsets`] the offsets of partitions, and [`lag`] the progress of groups. [`lookup`]
 //! reads a few topics and offsets without a survey, and [`activity`] their readers and last records.
+//! [`scrub`] compares the records of replicas.
 
 pub mod activity;
 mod certificates;
@@ -16,6 +17,7 @@ pub mod offsets;
 pub mod partitions;
 pub mod probe;
 pub mod queues;
+pub mod scrub;
 pub mod settings;
 pub mod stopping;
 pub mod voters;

@@ -1,4 +1,4 @@
-//! `klog cluster scrub`
+//! Compares the records of the replicas of a partition, by their checksums.
 
 use std::time::{Duration, Instant};
 
@@ -9,107 +9,22 @@ use klog_client::{
 };
 use serde::Serialize;
 
-use crate::admin_args::{Common, admin};
-use crate::cluster;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::logging::{LogArgs, wants_progress};
-use crate::output::{Progress, Row, Rows, count};
-use crate::{hidden, values};
-
 /// A replica may need so long to get what its leader has committed.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Compare the records of all replicas
-///
-/// Each broker reads all of its records and checks them against their checksums. klog's brokers
-/// replace damaged files meanwhile.
-#[derive(clap::Args, Debug)]
-#[command(
-    after_long_help = "Compacted topics may differ between replicas: their records are checked, but not compared.
-The exit code is 1 if any replica differs or cannot be read.
-
-Examples:
-  klog cluster scrub
-  klog cluster scrub events orders"
-)]
-pub struct Args {
-    /// The topics [default: all]
-    #[arg(value_name = "NAME", value_parser = values::topic)]
-    names: Vec<TopicName>,
-    #[command(flatten)]
-    common: Common,
-}
-
 /// A replica with a problem.
 #[derive(Serialize)]
-struct Finding {
-    topic: String,
-    partition: i32,
-    broker: i32,
+pub struct Finding {
+    pub topic: String,
+    pub partition: i32,
+    pub broker: i32,
     /// The first offset with this problem.
-    offset: i64,
-    problem: String,
+    pub offset: i64,
+    pub problem: String,
 }
 
-impl Row for Finding {
-    const HEADER: &'static [&'static str] = &["topic", "partition", "broker", "offset", "problem"];
-    const NUMBERS: &'static [&'static str] = &["partition", "broker", "offset"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.broker.to_string(),
-            self.offset.to_string(),
-            self.problem.clone(),
-        ]
-    }
-}
-
-pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    let admin = admin(&args.common).await?;
-    if args.names.is_empty() {
-        hidden::omit_topics(&admin, "check").await?;
-    }
-    let names = match args.names.is_empty() {
-        true => admin.list_topics().await.map_err(explain)?.into_iter().map(|it| it.name).collect(),
-        false => args.names,
-    };
-    anyhow::ensure!(!names.is_empty(), "nothing was checked: the cluster shows no topic");
-    let topics = cluster::describe(&admin, &names).await?;
-    let mut rows = Rows::new(args.common.format);
-    let (mut partitions, mut found) = (0, 0);
-    let all: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
-    let (progress, begun) = (Progress::of_time(wants_progress(log), None), Instant::now());
-    for topic in &topics {
-        let is_compacted = is_compacted(&admin, &topic.name).await;
-        for partition in &topic.partitions {
-            partitions += 1;
-            let (name, number) = (&topic.name, partition.partition);
-            let show = |offset: i64| {
-                let place =
-                    || format!("partition {partitions} of {all}: {name}[{number}] at {offset}");
-                progress.time_goes(begun.elapsed(), place);
-            };
-            for finding in scrub(&admin, name, partition, is_compacted, show).await? {
-                found += 1;
-                rows.push(finding)?;
-            }
-        }
-    }
-    progress.finish();
-    rows.finish_or(|| format!("{}: all replicas are the same", count(partitions, "partition")))?;
-    match found {
-        0 => Ok(()),
-        _ => Err(advise(
-            anyhow::anyhow!("found {}", count(found, "problem")),
-            "the log of the broker says more",
-        )),
-    }
-}
-
-async fn is_compacted(admin: &Admin, topic: &TopicName) -> bool {
+/// Compacted topics may differ between replicas.
+pub async fn is_compacted(admin: &Admin, topic: &TopicName) -> bool {
     let resource = ConfigResource::Topic(topic.to_string());
     // A user without the right to see configs gets a comparison.
     let described = admin.describe_configs(&[resource], false).await.unwrap_or_default();
@@ -118,14 +33,18 @@ async fn is_compacted(admin: &Admin, topic: &TopicName) -> bool {
     policy.and_then(|policy| policy.value).is_some_and(|policy| policy.contains("compact"))
 }
 
-/// Reads a partition from all replicas, a few megabytes at a time.
-async fn scrub(
+/// Reads a partition from all replicas, a few megabytes at a time. `show` gets the offset of each
+/// read.
+///
+/// # Errors
+/// If the partition's offsets are unknown.
+pub async fn partition(
     admin: &Admin,
     topic: &TopicName,
     partition: &PartitionDescription,
     is_compacted: bool,
     show: impl Fn(i64),
-) -> anyhow::Result<Vec<Finding>> {
+) -> Result<Vec<Finding>, ClientError> {
     let number = partition.partition;
     let finding = |broker, offset, problem: String| Finding {
         topic: topic.to_string(),
@@ -146,10 +65,9 @@ async fn scrub(
 
     let offset = async |spec| {
         let wanted = [(topic.clone(), number, spec)];
-        let listed =
-            admin.list_offsets(&wanted, Isolation::ReadUncommitted).await.map_err(explain)?;
-        let found = listed.into_iter().next().map(|(_, at)| at.map_err(explain)).transpose()?;
-        anyhow::Ok(found.and_then(|at| at.offset))
+        let listed = admin.list_offsets(&wanted, Isolation::ReadUncommitted).await?;
+        let found = listed.into_iter().next().map(|(_, at)| at).transpose()?;
+        Ok::<_, ClientError>(found.and_then(|at| at.offset))
     };
     let mut from = offset(OffsetSpec::Earliest).await?.unwrap_or(0);
     // A read at the end would wait for records.

@@ -2,7 +2,6 @@
 
 mod args;
 mod filter;
-mod job;
 mod ledger;
 mod losses;
 mod member;
@@ -11,13 +10,10 @@ mod outlet;
 mod print;
 mod range;
 mod reader;
-mod share_group;
-mod share_member;
 mod share_reader;
 mod table;
 mod tail;
 mod topics;
-mod worker;
 
 use std::time::Duration;
 

@@ -12,7 +12,6 @@ use crate::connect::explain;
 use crate::exit::advise;
 use crate::omissions;
 use crate::output::{ListFormat, Row, Rows, note, or_dash};
-use crate::queue;
 
 /// The change of one committed offset.
 #[derive(Serialize)]
@@ -154,7 +153,7 @@ async fn commit_group(
     let mut wanted: GroupOffsets = wanted.into_iter().map(clamp).collect();
     if !dry_run && (share || is_share) {
         if !is_share {
-            queue::set_defaults(admin, &group, &queue::DEFAULTS).await;
+            klog_queue::configs::set_defaults(admin, &group, &klog_queue::configs::DEFAULTS).await;
         }
         let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
         admin.alter_share_offsets(&group, &starts).await.map_err(explain)?;
