@@ -5,12 +5,11 @@
 
 use std::borrow::Cow;
 use std::ops::Range;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
-use clap::{Command, CommandFactory as _};
+use clap::Command;
 use klog_base::{is_secret, printable, quoted};
 
-use crate::cli::Cli;
 use crate::client_args::words_of_option;
 use crate::invocation::{self, Invocation};
 use crate::profile;
@@ -18,7 +17,14 @@ use crate::profile;
 /// Properties that decide which cluster answers. Others may be passwords.
 const ROUTES: [&str; 3] = ["klog.address.map", "klog.proxy", "schema.registry.url"];
 
-static COMMANDS: LazyLock<Command> = LazyLock::new(Cli::command);
+static DECLARE: OnceLock<fn() -> Command> = OnceLock::new();
+static COMMANDS: LazyLock<Command> =
+    LazyLock::new(|| DECLARE.get().map(|it| it()).unwrap_or_default());
+
+/// Hands in the declaration of all commands. It must precede the first hint.
+pub fn set_commands(declare: fn() -> Command) {
+    DECLARE.get_or_init(|| declare);
+}
 
 /// The options that select a cluster, each after a space, and quoted for a shell.
 #[derive(Default, PartialEq, Eq)]
@@ -182,9 +188,13 @@ fn commands_in(line: &str) -> (Vec<Vec<Range<usize>>>, usize) {
 
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory as _;
+    use klog_cli::Cli;
+
     use super::*;
 
     fn options_of(line: &[&str]) -> ClusterOptions {
+        set_commands(Cli::command);
         let mut klog = Cli::command();
         let matches = klog.try_get_matches_from_mut(["klog"].iter().chain(line)).unwrap();
         ClusterOptions::of(&Invocation::new(&klog, &matches))

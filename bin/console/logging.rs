@@ -103,7 +103,7 @@ const LOGGERS: [(&str, &[&str]); 6] = [
     ("klog.log", &["log"]),
     ("klog.net", &["http_client", "net", "oauth", "tls"]),
     ("klog.quorum", &["quorum"]),
-    ("klog.cmd", &["cli::"]),
+    ("klog.cmd", &["cli::", "console", "dump_segment", "queue", "restore"]),
 ];
 
 /// Applies the options to all output.

@@ -5,15 +5,14 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use klog_base::TopicName;
+use klog_console::bucket::BucketArgs;
+use klog_console::exit::usage;
+use klog_console::output::ListFormat;
+use klog_console::schemas::{DecodeArgs, RegistryOnlyArgs};
+use klog_console::values::{self, Span, TimeSpec};
 use klog_forensics::{PartitionDir, ReadAheadOptions};
 use klog_os::{Disk, Os};
 use regex::bytes::Regex;
-
-use crate::bucket::BucketArgs;
-use crate::exit::usage;
-use crate::output::ListFormat;
-use crate::schemas::{DecodeArgs, RegistryOnlyArgs};
-use crate::values::{self, Span, TimeSpec};
 
 /// Show, verify and repair log files; needs no broker
 ///

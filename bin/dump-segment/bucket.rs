@@ -6,15 +6,15 @@ use std::sync::Arc;
 use anyhow::anyhow;
 use futures_util::{StreamExt as _, stream};
 use klog_config::BucketUrl;
+use klog_console::exit::{Hint as _, usage};
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{Progress, Row, Rows, count, local_time, note, or_dash};
 use klog_remote::catalog::FoundTopic;
 use klog_remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
 use serde::Serialize;
 
 use super::{Args, batches, records, sources, stats};
-use crate::exit::{Hint as _, usage};
-use crate::logging::{LogArgs, wants_progress};
-use crate::omissions;
-use crate::output::{Progress, Row, Rows, count, local_time, note, or_dash};
 
 const PARALLEL_REQUESTS: usize = 8;
 

@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use klog_base::quoted;
+use klog_console::exit::Hint as _;
 use klog_forensics::Gap;
-
-use crate::exit::Hint as _;
 
 #[derive(Default)]
 pub struct DamageCount {

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use klog_console::output::{ListFormat, Row, Rows};
+
 use super::damage::DamageCount;
-use crate::output::{ListFormat, Row, Rows};
 
 pub struct FileListing {
     format: ListFormat,

@@ -1,11 +1,11 @@
 //! Filters for batches and records.
 
+use klog_console::values::{self, Span};
 use klog_forensics::ScannedBatch;
+use klog_text::RecordView;
 use regex::bytes::Regex;
 
 use super::Args;
-use crate::values::{self, Span};
-use klog_text::RecordView;
 
 #[derive(Clone, Debug)]
 pub struct Filter {

@@ -4,6 +4,10 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use klog_console::exit::{Hint as _, usage};
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{Progress, Row, local_time};
 use klog_forensics::verify::{Options, bytes_to_verify, verify_indexes};
 use klog_forensics::{FileKind, Finding, IndexEntries, LogPath, PartitionDir};
 use klog_log::{IndexEntry, OffsetEntry, TimeEntry, TxnIndexEntry};
@@ -14,10 +18,6 @@ use super::Args;
 use super::file_listing::FileListing;
 use super::sources;
 use super::verify::threads;
-use crate::exit::{Hint as _, usage};
-use crate::logging::{LogArgs, wants_progress};
-use crate::omissions;
-use crate::output::{Progress, Row, local_time};
 
 /// Shows all index files at the given paths.
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {

@@ -18,15 +18,14 @@ mod sources;
 mod stats;
 mod verify;
 
+use klog_console::logging::{self, LogArgs};
+use klog_console::omissions;
+use klog_console::output::Stdout;
+use klog_console::signals::interruptible;
 use klog_forensics::LogPath;
 use klog_os::Os;
 
 use file_listing::FileListing;
-
-use crate::logging::{self, LogArgs};
-use crate::omissions;
-use crate::output::Stdout;
-use crate::signals::interruptible;
 
 pub use args::Args;
 

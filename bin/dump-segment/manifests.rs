@@ -1,13 +1,13 @@
 //! `klog dump-segment --repair s3://…`: rebuilds manifests from the segments in a bucket.
 
 use anyhow::anyhow;
+use klog_console::omissions;
+use klog_console::output::{Outcome, count, note};
 use klog_remote::Rebuild;
 use klog_remote::catalog::FoundTopic;
 use serde::Serialize;
 
 use super::Args;
-use crate::omissions;
-use crate::output::{Outcome, count, note};
 
 #[derive(Serialize)]
 struct RebuiltManifest<'a> {

@@ -3,6 +3,9 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::output::Progress;
+use klog_console::schemas::Decoder;
 use klog_forensics::decode::{InternalTopic, Secrets};
 use klog_forensics::{
     BatchVisibility, FileKind, PartitionDir, ReadAheadOptions, ScanItem, ScannedBatch, SegmentFile,
@@ -10,6 +13,7 @@ use klog_forensics::{
 };
 use klog_os::Disk;
 use klog_record::{AnyBatch, MAX_DECOMPRESSED_BYTES, Record, TimestampType};
+use klog_text::RecordView;
 use tokio::runtime::Runtime;
 
 use super::args::Isolation;
@@ -19,10 +23,6 @@ use super::record_printer::{RecordOrigin, RecordPrinter};
 use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
 use super::{Args, follow};
-use crate::logging::{LogArgs, wants_progress};
-use crate::output::Progress;
-use crate::schemas::Decoder;
-use klog_text::RecordView;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();
@@ -283,7 +283,7 @@ fn omit_hidden_batches(source: &LogSource, outcomes: &TxnOutcomeReader<'_>, batc
     let open = outcomes.outcomes().open();
     let Some((producer, offset)) = open.first() else { return };
     let path = source.path.display();
-    crate::omissions::add(anyhow::anyhow!(
+    klog_console::omissions::add(anyhow::anyhow!(
         "{path}: an open transaction of producer {producer} hides {batches} batches from offset \
          {offset} on; --isolation read_uncommitted shows them"
     ));

@@ -3,6 +3,10 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use klog_console::exit::advise;
+use klog_console::logging::LogArgs;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, or_dash};
 use klog_forensics::Finding;
 use klog_forensics::repair::{Options, RepairError, RepairedPartition, repair_in_place, repair_to};
 use klog_forensics::verify::needing_backup;
@@ -11,10 +15,6 @@ use serde::Serialize;
 
 use super::Args;
 use super::verify::{chosen, threads};
-use crate::exit::advise;
-use crate::logging::LogArgs;
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, or_dash};
 
 /// What a repair keeps, changes, loses or leaves as it is.
 #[derive(Serialize)]

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use klog_base::TopicId;
+use klog_console::output::{Row, local_time};
 use klog_forensics::FileKind;
 use klog_log::{
     Checkpoint, SnapshotEntry, read_epochs, read_offsets, snapshot_entries, topic_id_in,
@@ -14,7 +15,6 @@ use serde_json::Value;
 
 use super::file_listing::FileListing;
 use super::{index, sources};
-use crate::output::{Row, local_time};
 
 /// Shows a file by its kind.
 pub fn file(os: &Os, path: &Path, listing: &mut FileListing) -> anyhow::Result<()> {

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
 use klog_base::quoted;
+use klog_console::exit::{Hint as _, advise, usage};
+use klog_console::{omissions, values};
 use klog_forensics::{
     FileKind, LogPath, PartitionDir, ScanItem, SegmentReader, Segments, StopAt, partition_dirs,
 };
 use klog_os::Disk;
 
 use super::args::{Args, Filters};
-use crate::exit::{Hint as _, advise, usage};
-use crate::{omissions, values};
 
 /// The segments of one log.
 #[derive(Clone, Debug)]

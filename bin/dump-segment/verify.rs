@@ -5,6 +5,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use klog_base::Order as _;
+use klog_console::exit::{Hint as _, advise};
+use klog_console::logging::{LogArgs, is_quiet, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Progress, Row, Rows, count, is_narrow, or_dash, stop_on};
 use klog_forensics::verify::{Options, bytes_to_verify, verify};
 use klog_forensics::{Finding, LogPath, partition_dirs};
 use klog_os::Os;
@@ -12,10 +16,6 @@ use serde::Serialize;
 
 use super::Args;
 use super::sources::{folders, place};
-use crate::exit::{Hint as _, advise};
-use crate::logging::{LogArgs, is_quiet, wants_progress};
-use crate::omissions;
-use crate::output::{ListFormat, Progress, Row, Rows, count, is_narrow, or_dash, stop_on};
 
 #[derive(Serialize)]
 struct FindingRow {

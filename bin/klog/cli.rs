@@ -6,16 +6,16 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use klog_console::client_args::{names_servers, words_of_option};
+use klog_console::exit::{self, Hint as _, usage};
+use klog_console::invocation::Invocation;
+use klog_console::logging::{self, Color, LogArgs, set_color};
 
-use crate::client_args::{names_servers, words_of_option};
 use crate::cmd::{
-    acls, apply, cluster, completions, consume, doctor, dump_segment, export, groups, help, init,
-    man, mirror, perf_test, produce, profiles, quotas, schemas, serve, simulate, tokens, top,
-    topics, transactions, users,
+    acls, apply, cluster, completions, consume, doctor, export, groups, help, init, man, mirror,
+    perf_test, produce, profiles, quotas, schemas, serve, simulate, tokens, top, topics,
+    transactions, users,
 };
-use crate::exit::{self, Hint as _, usage};
-use crate::invocation::Invocation;
-use crate::logging::{self, Color, LogArgs, set_color};
 use crate::{complete, refusal};
 
 /// A Kafka-compatible log: broker and clients in one binary
@@ -70,7 +70,7 @@ enum Command {
     Mirror(mirror::Args),
     Init(init::Args),
     Profiles(profiles::Args),
-    DumpSegment(dump_segment::Args),
+    DumpSegment(klog_dump_segment::Args),
     PerfTest(perf_test::Args),
     Simulate(simulate::Args),
     Help(help::Args),
@@ -110,7 +110,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     };
     logging::apply(&cli.log);
     if !cli.command.streams() {
-        crate::output::Stdout::outlive_reader();
+        klog_console::output::Stdout::outlive_reader();
     }
     let result = match cli.command {
         Command::Serve(args) => serve::run(args, &cli.log),
@@ -132,7 +132,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Mirror(args) => mirror::run(args, &cli.log),
         Command::Init(args) => init::run(&args),
         Command::Profiles(args) => profiles::run(args, &cli.log),
-        Command::DumpSegment(args) => dump_segment::run(args, &cli.log),
+        Command::DumpSegment(args) => klog_dump_segment::run(args, &cli.log),
         Command::PerfTest(args) => perf_test::run(args, &cli.log),
         Command::Simulate(args) => simulate::run(args, &cli.log),
         Command::Help(args) => help::run(&args),

@@ -11,13 +11,13 @@ use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, complete};
 use klog_base::Order as _;
 use klog_client::{Admin, ClientError};
 use klog_config::TOPIC_KEYS;
+use klog_console::admin_args::client;
+use klog_console::client_args::ClientArgs;
+use klog_console::invocation::Invocation;
+use klog_console::output::Stdout;
+use klog_console::profile;
 
-use crate::admin_args::client;
 use crate::cli::Cli;
-use crate::client_args::ClientArgs;
-use crate::invocation::Invocation;
-use crate::output::Stdout;
-use crate::profile;
 
 /// Set by the scripts in `completions/`.
 const VARIABLE: &str = "KLOG_COMPLETE";

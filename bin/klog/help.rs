@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 use std::process::ExitCode;
 
-use crate::exit::{self, Kind};
-use crate::output::{Stdout, message};
+use klog_console::exit::{self, Kind};
+use klog_console::output::{Stdout, message};
 
 /// The commands of the overview, under their headings. `klog help` also has the rare ones.
 const HEADINGS: [(&str, &[&str]); 5] = [

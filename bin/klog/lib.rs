@@ -1,45 +1,19 @@
-//! The `klog` command line: reads arguments, calls the library, prints. Only this crate knows clap,
-//! indicatif and anyhow.
-//!
-//! [`cli`] declares the commands, and [`cmd`] runs them. [`values`] parses the values of options,
-//! [`output`] prints, [`exit`] turns errors and [`omissions`] into messages and exit codes,
-//! [`hints`] adds the cluster's options to the commands in them, and [`connect`] connects a client.
+//! The `klog` command line: reads arguments, calls the library, prints. `cli` declares the commands,
+//! and `cmd` runs them. [`klog_console`] has the parts that they share.
 
-mod admin_args;
-mod bucket;
-mod byte_formats;
 mod cli;
-mod client_args;
-mod cluster;
 mod cmd;
 mod complete;
-mod config_keys;
-mod connect;
-mod exit;
 mod help;
-mod hidden;
-mod hints;
-mod invocation;
-mod logging;
-mod moves;
-mod named_configs;
-mod omissions;
-mod other_tools;
-mod output;
-mod producer_args;
-mod profile;
-mod reach;
 mod refusal;
-mod schemas;
-mod security;
-mod selection;
-mod signals;
-mod survey;
-mod tunnel;
-mod values;
 
 use std::path::Path;
 use std::process::ExitCode;
+
+use clap::CommandFactory as _;
+use klog_console::{exit, hints};
+
+pub use cli::{Cli, find_command};
 
 /// Runs the command of this process's arguments.
 pub fn main() -> ExitCode {
@@ -54,6 +28,7 @@ pub fn main() -> ExitCode {
         // SAFETY: the process has no second thread yet.
         unsafe { std::env::set_var("KRB5_CONFIG", path) };
     }
+    hints::set_commands(Cli::command);
     exit::install_panic_message();
     match std::panic::catch_unwind(|| cli::run(std::env::args_os())) {
         Ok(code) => code,

@@ -7,14 +7,14 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _};
 use klog_base::{printable_message, quoted};
+use klog_console::client_args::{names_servers, words_of_option};
+use klog_console::exit::{self, Kind};
+use klog_console::invocation::Invocation;
+use klog_console::other_tools::{self, TypedLine};
+use klog_console::output::message;
 use strsim::osa_distance;
 
 use crate::cli::Cli;
-use crate::client_args::{names_servers, words_of_option};
-use crate::exit::{self, Kind};
-use crate::invocation::Invocation;
-use crate::other_tools::{self, TypedLine};
-use crate::output::message;
 
 /// Prints clap's answer: help to stdout, errors in klog's own form to stderr.
 pub fn print(error: clap::Error, args: &[OsString]) -> ExitCode {

@@ -27,13 +27,15 @@ struct Crate {
 
 #[test]
 fn tables_list_every_crate() {
-    let mut found = BTreeSet::from(["bin/klog".to_owned()]);
-    walk(&root().join("src"), &mut |path| {
+    let mut found = BTreeSet::new();
+    let mut visit = |path: PathBuf| {
         let folder = path.parent().expect("a file is in a folder");
         if folder.join("Cargo.toml").exists() {
             found.insert(folder.strip_prefix(root()).unwrap().display().to_string());
         }
-    });
+    };
+    walk(&root().join("bin"), &mut visit);
+    walk(&root().join("src"), &mut visit);
     assert_eq!(found, crates().into_values().map(|row| row.folder).collect());
 }
 
@@ -125,6 +127,14 @@ fn calls_of_linux_are_in_one_module() {
 }
 
 #[test]
+fn crates_of_the_library_have_the_shared_lints() {
+    for Crate { folder, .. } in crates().into_values().filter(|row| row.wing != "bin") {
+        let manifest = read(&format!("{folder}/Cargo.toml"));
+        assert!(manifest.contains("[lints]\nworkspace = true"), "{folder} lacks the lints");
+    }
+}
+
+#[test]
 fn every_crate_has_crate_docs() {
     for Crate { folder, .. } in crates().into_values() {
         assert!(read(&format!("{folder}/lib.rs")).starts_with("//!"), "{folder} has no docs");
@@ -150,6 +160,10 @@ fn folders_inside_a_crate_import_each_other_without_a_cycle() {
 #[test]
 fn no_command_imports_another() {
     assert_eq!(imports_below("bin/klog/cmd", "crate::cmd::"), BTreeSet::new());
+    // `dump-segment` is a crate below the other commands, so it cannot import them.
+    for (path, code) in shipped_sources("bin/klog/cmd") {
+        assert!(!mentions(&code, "klog_dump_segment"), "in {}", path.display());
+    }
 }
 
 /// The pairs of modules directly below `folder` of which the first imports the second. `prefix` is
@@ -243,11 +257,15 @@ fn wings() -> Vec<(String, String)> {
     wings.map(|(title, text)| (title.to_owned(), text.to_owned())).collect()
 }
 
-/// The command line, and the rows of the tables: `| `name` | job | invariants | kind |`.
+/// The crates of the command line, and the rows of the tables: `| `name` | job | invariants | kind |`.
 fn crates() -> BTreeMap<String, Crate> {
-    let folder = "bin/klog".to_owned();
-    let cli = Crate { wing: "bin".to_owned(), folder, is_pure: false, is_optimised: false };
-    let mut crates = BTreeMap::from([("cli".to_owned(), cli)]);
+    let mut crates = BTreeMap::new();
+    for line in read("ARCHITECTURE.md").lines().filter(|line| line.starts_with("| `bin/")) {
+        let cells: Vec<&str> = line.split('`').collect();
+        let folder = cells[1].to_owned();
+        let row = Crate { wing: "bin".to_owned(), folder, is_pure: false, is_optimised: false };
+        crates.insert(cells[3].trim_start_matches("klog-").to_owned(), row);
+    }
     for (wing, section) in wings() {
         for line in section.lines().filter(|line| line.starts_with("| `")) {
             let cells: Vec<&str> = line.split('|').map(str::trim).collect();

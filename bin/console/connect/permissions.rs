@@ -252,8 +252,9 @@ fn name_of<'a>(
 
 #[cfg(test)]
 mod tests {
+    use klog_cli::find_command;
+
     use super::*;
-    use crate::cli::find_command;
 
     #[test]
     fn table_has_only_commands_and_arguments_that_exist() {

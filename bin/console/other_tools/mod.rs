@@ -286,10 +286,10 @@ fn is_option(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
+    use klog_cli::Cli;
     use regex::Regex;
 
     use super::*;
-    use crate::cli::Cli;
 
     fn all_commands(command: &Command, path: &str, out: &mut Vec<(String, Command)>) {
         out.push((path.to_owned(), command.clone()));

@@ -5,18 +5,17 @@ mod row;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::output::{ListFormat, Progress, Row as _, Rows};
 use klog_forensics::{ScanItem, SegmentFile, SegmentReader, StopAt};
 use klog_os::Os;
-
-use row::BatchRow;
 
 use super::damage::DamageCount;
 use super::filter::Filter;
 use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
 use super::{Args, follow};
-use crate::logging::{LogArgs, wants_progress};
-use crate::output::{ListFormat, Progress, Row as _, Rows};
+use row::BatchRow;
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use klog_console::output::{Row, is_narrow, local_time, or_dash, size};
 use klog_forensics::{Gap, ScannedBatch, SegmentFile, header_mismatch};
 use klog_record::TimestampType;
 use serde::Serialize;
 
-use crate::cmd::dump_segment::damage::words;
-use crate::output::{Row, is_narrow, local_time, or_dash, size};
+use crate::damage::words;
 
 /// A batch, or a range without batches, which has position and size only.
 #[derive(Serialize, Default)]

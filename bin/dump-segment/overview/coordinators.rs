@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use klog_base::{Offset, TopicPartition};
+use klog_console::output::{ListFormat, Row, local_time, or_dash};
 use klog_forensics::overview::Overview;
 use serde::Serialize;
 
 use super::section;
-use crate::output::{ListFormat, Row, local_time, or_dash};
 
 #[derive(Serialize)]
 struct GroupRow {

@@ -3,19 +3,19 @@
 mod coordinators;
 mod topics;
 
-use klog_log::file_names::LOCK;
 use std::path::Path;
 
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::output::{ListFormat, Progress, Row, Rows, Stdout, count, or_dash, size};
 use klog_forensics::overview::{Overview, OverviewOptions, PartitionView};
 use klog_forensics::{SegmentReader, Segments, partition_dirs};
 use klog_log::MetaPropertiesFile;
+use klog_log::file_names::LOCK;
 use klog_os::{Disk, Os};
 use serde::Serialize;
 
 use super::Args;
 use super::damage::DamageCount;
-use crate::logging::{LogArgs, wants_progress};
-use crate::output::{ListFormat, Progress, Row, Rows, Stdout, count, or_dash, size};
 
 pub fn run(
     args: &Args,

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klog_console::output::{ListFormat, Row, count, local_time, or_dash, size};
 use klog_forensics::overview::{Overview, PartitionView};
 use serde::Serialize;
 
 use super::section;
-use crate::output::{ListFormat, Row, count, local_time, or_dash, size};
 
 #[derive(Serialize)]
 struct TopicRow {

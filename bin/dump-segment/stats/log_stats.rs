@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
+use klog_console::output::{Row, or_dash, size, together};
 use klog_forensics::Stats;
 use serde::Serialize;
 
-use crate::cmd::dump_segment::sources::LogSource;
-use crate::output::{Row, or_dash, size, together};
+use crate::sources::LogSource;
 
 #[derive(Serialize)]
 pub struct LogStats {

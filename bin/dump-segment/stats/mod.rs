@@ -6,20 +6,19 @@ mod page;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use klog_base::{in_parallel, threads_each};
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::output::{ListFormat, Progress, Rows};
 use klog_forensics::{
     ScanItem, SegmentFile, SegmentReader, Segments, Stats, StopAt, header_mismatch,
 };
 use klog_os::Disk;
-
-use log_stats::{LogStats, Segment};
 
 use super::Args;
 use super::damage::DamageCount;
 use super::filter::Filter;
 use super::sources::{self, LogSource, check_offsets};
 use super::verify::threads;
-use crate::logging::{LogArgs, wants_progress};
-use crate::output::{ListFormat, Progress, Rows};
+use log_stats::{LogStats, Segment};
 
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {
     let os = args.os();

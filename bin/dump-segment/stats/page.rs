@@ -1,7 +1,8 @@
 //! The statistics of a single log, on one screen.
 
+use klog_console::output::{Stdout, aligned, count, local_time, or_dash, size};
+
 use super::log_stats::{LogStats, Segment, damage_of};
-use crate::output::{Stdout, aligned, count, local_time, or_dash, size};
 
 /// Segments listed at each end of a long log.
 const LISTED: usize = 6;

@@ -2,9 +2,9 @@
 
 use clap::CommandFactory as _;
 use clap_complete::Shell;
+use klog_console::output::Stdout;
 
 use crate::cli::Cli;
-use crate::output::Stdout;
 
 /// Setup instructions for each shell.
 const SETUP: &str = "\

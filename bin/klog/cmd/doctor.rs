@@ -9,19 +9,18 @@ use anyhow::{Context as _, anyhow};
 use clap::builder::styling::{AnsiColor, Style};
 use klog_base::printable;
 use klog_client::Role;
+use klog_console::admin_args::{self, Common};
+use klog_console::connect::Properties;
+use klog_console::exit::advise;
+use klog_console::hints::ClusterOptions;
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, Stdout, count, local_time, note};
+use klog_console::security::protocol_hint;
+use klog_console::survey::with_spinner;
 use klog_doctor::{Facts, Finding, Obstacle, Severity, Wording};
 use klog_survey::PATIENCE;
 use unicode_width::UnicodeWidthStr as _;
-
-use crate::admin_args::{self, Common};
-use crate::connect::Properties;
-use crate::exit::advise;
-use crate::hints::ClusterOptions;
-use crate::logging::{LogArgs, wants_progress};
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, Stdout, count, local_time, note};
-use crate::security::protocol_hint;
-use crate::survey::with_spinner;
 
 /// A person sees so many findings of one check. More would hide the other checks.
 const SHOWN: usize = 3;

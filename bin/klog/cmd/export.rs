@@ -3,16 +3,15 @@
 use anyhow::anyhow;
 use klog_apply::{Export, Omission, Selection, TopicScope, Unreadable};
 use klog_client::Admin;
-
-use crate::admin_args;
-use crate::client_args::ClientArgs;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::logging::{LogArgs, wants_progress};
-use crate::omissions;
-use crate::output::{Stdout, note};
-use crate::survey::with_spinner;
-use crate::values;
+use klog_console::admin_args;
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{Stdout, note};
+use klog_console::survey::with_spinner;
+use klog_console::values;
 
 /// Print topics, ACLs, quotas and configs as a file for `apply`
 ///

@@ -6,10 +6,10 @@ use std::process::Command;
 use anyhow::Context as _;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
+use klog_console::output::Stdout;
 
 use crate::cli::find_command;
 use crate::help;
-use crate::output::Stdout;
 
 /// Show the manual page of a command
 #[derive(clap::Args, Debug)]

@@ -1,4 +1,4 @@
-//! One module per command.
+//! One module per command; `dump-segment` is a crate of its own.
 
 pub mod acls;
 pub mod apply;
@@ -6,7 +6,6 @@ pub mod cluster;
 pub mod completions;
 pub mod consume;
 pub mod doctor;
-pub mod dump_segment;
 pub mod export;
 pub mod groups;
 pub mod help;

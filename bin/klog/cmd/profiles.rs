@@ -10,14 +10,13 @@ use anyhow::{Context as _, anyhow};
 use clap::Subcommand;
 use klog_base::{decode_properties, quoted};
 use klog_client::{Admin, ClientConfig, PropertyError, Role, parse_properties, shared_properties};
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::{Properties, connect, explain};
+use klog_console::exit::{Hint as _, usage};
+use klog_console::logging::LogArgs;
+use klog_console::output::{ListFormat, Row, Rows, note, or_dash, stop_on};
+use klog_console::{admin_args, omissions, profile, values};
 use serde::Serialize;
-
-use crate::client_args::ClientArgs;
-use crate::connect::{Properties, connect, explain};
-use crate::exit::{Hint as _, usage};
-use crate::logging::LogArgs;
-use crate::output::{ListFormat, Row, Rows, note, or_dash, stop_on};
-use crate::{admin_args, omissions, profile, values};
 
 /// List, create and show profiles, and choose the default
 ///

@@ -6,13 +6,12 @@ use std::io::{BufWriter, Write as _};
 use std::time::Instant;
 
 use clap::ValueEnum;
+use klog_console::exit::advise;
+use klog_console::logging::{self, LogArgs};
+use klog_console::output::{LineFormat, LogWriter, Progress, Stdout, count, items};
+use klog_console::signals::interruptible;
 use klog_simulation::{Counts, Finding, Report, Subject, Trace};
 use serde::Serialize;
-
-use crate::exit::advise;
-use crate::logging::{self, LogArgs};
-use crate::output::{LineFormat, LogWriter, Progress, Stdout, count, items};
-use crate::signals::interruptible;
 
 /// Simulate faults in klog's log, replicas and quorum; check invariants
 ///

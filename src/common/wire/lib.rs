@@ -23,6 +23,7 @@ mod secret_bytes;
 #[doc(hidden)]
 pub mod tags;
 #[cfg(test)]
+#[allow(unreachable_pub, reason = "`message!` declares public structures")]
 mod tests;
 mod value;
 

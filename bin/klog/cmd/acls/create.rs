@@ -1,13 +1,13 @@
 //! `klog acls create`
 
 use klog_apply::acl_syntax::check_wildcards;
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::{advise, usage};
+use klog_console::omissions;
+use klog_console::output::Outcome;
 
 use super::rule::{Listed, RuleArgs};
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::{advise, usage};
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Allow or deny a principal's access to resources
 #[derive(clap::Args, Debug)]

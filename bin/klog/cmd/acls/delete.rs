@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use klog_auth::{Acl, AclFilter, PatternFilter};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::connect::explain;
+use klog_console::exit::{advise, usage};
+use klog_console::omissions;
+use klog_console::output::Outcome;
 
 use super::rule::{Listed, RuleArgs};
-use crate::admin_args::{Common, Destroy, admin};
-use crate::connect::explain;
-use crate::exit::{advise, usage};
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Delete ACLs
 ///

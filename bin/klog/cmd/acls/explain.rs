@@ -9,14 +9,13 @@ use klog_auth::{
     Verdict,
 };
 use klog_client::{Admin, ConfigResource};
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::{advise, usage};
+use klog_console::omissions;
+use klog_console::output::{Row, Rows};
 use klog_survey::settings;
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::exit::{advise, usage};
-use crate::omissions;
-use crate::output::{Row, Rows};
 
 const SUPER_USERS: &str = "super.users";
 const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";

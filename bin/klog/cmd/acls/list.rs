@@ -2,11 +2,11 @@
 
 use klog_apply::acl_syntax::{Target, principal, target};
 use klog_auth::{AclFilter, PatternFilter, Principal};
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::Rows;
 
 use super::rule::Listed;
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::Rows;
 
 /// List ACLs
 #[derive(clap::Args, Debug)]

@@ -7,9 +7,8 @@ mod list;
 mod rule;
 
 use clap::Subcommand;
-
-use crate::admin_args;
-use crate::logging::LogArgs;
+use klog_console::admin_args;
+use klog_console::logging::LogArgs;
 
 /// List, create and delete ACLs, and explain what a user may do
 #[derive(clap::Args, Debug)]

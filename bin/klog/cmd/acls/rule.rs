@@ -4,9 +4,8 @@ use klog_apply::acl_syntax::{Target, operation, principal, target};
 use klog_auth::{
     Acl, AclFilter, AclHost, InvalidHost, Operation, PatternFilter, Permission, Principal, WILDCARD,
 };
+use klog_console::output::Row;
 use serde::Serialize;
-
-use crate::output::Row;
 
 fn host(text: &str) -> Result<String, InvalidHost> {
     Ok(match AclHost::parse(text)? {

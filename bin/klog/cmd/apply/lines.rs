@@ -5,9 +5,8 @@ use std::fmt::Write as _;
 use clap::builder::styling::{AnsiColor, Style};
 use klog_apply::{Line, Step, Verb};
 use klog_base::printable;
+use klog_console::output::{ListFormat, Row, Rows, Stdout, or_dash};
 use serde::Serialize;
-
-use crate::output::{ListFormat, Row, Rows, Stdout, or_dash};
 
 #[derive(Serialize)]
 struct LineRow<'a> {

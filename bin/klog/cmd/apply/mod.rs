@@ -11,16 +11,15 @@ use klog_apply::{
 };
 use klog_base::{Order as _, decode_text, quoted};
 use klog_client::Admin;
-
-use crate::admin_args::{self, Common, Destroy};
-use crate::connect::explain;
-use crate::exit::{advise, usage};
-use crate::logging::{LogArgs, wants_progress};
-use crate::moves::resize;
-use crate::omissions;
-use crate::output::{count, note, stop_on};
-use crate::survey::with_spinner;
-use crate::values::{config_value, rate, size, whole_name};
+use klog_console::admin_args::{self, Common, Destroy};
+use klog_console::connect::explain;
+use klog_console::exit::{advise, usage};
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::moves::resize;
+use klog_console::omissions;
+use klog_console::output::{count, note, stop_on};
+use klog_console::survey::with_spinner;
+use klog_console::values::{config_value, rate, size, whole_name};
 
 /// More problems than these are only counted.
 const SHOWN: usize = 20;

@@ -3,14 +3,13 @@
 use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
+use klog_console::admin_args::{self, Common};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::output::{Row, Rows, count, note, or_dash};
 use klog_survey::stopping::{Outage, outages};
 use klog_survey::{Controllers, Survey, nodes};
 use serde::Serialize;
-
-use crate::admin_args::{self, Common};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::output::{Row, Rows, count, note, or_dash};
 
 const POLL: Duration = Duration::from_millis(500);
 

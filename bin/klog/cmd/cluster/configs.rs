@@ -2,14 +2,13 @@
 
 use anyhow::Context as _;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
+use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
+use klog_console::connect::explain;
+use klog_console::exit::{Hint as _, advise, usage};
+use klog_console::output::{ListFormat, Outcome, Row, Rows, note, or_dash};
+use klog_console::{config_keys, values};
 use klog_survey::settings;
 use serde::Serialize;
-
-use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
-use crate::connect::explain;
-use crate::exit::{Hint as _, advise, usage};
-use crate::output::{ListFormat, Outcome, Row, Rows, note, or_dash};
-use crate::{config_keys, values};
 
 /// Show the configs of the nodes; change them while they run
 ///

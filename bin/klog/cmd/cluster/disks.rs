@@ -1,12 +1,11 @@
 //! `klog cluster disks`
 
 use klog_client::LogDir;
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::omissions;
+use klog_console::output::{Row, Rows, or_dash, size};
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::omissions;
-use crate::output::{Row, Rows, or_dash, size};
 
 /// Show the log directories of all running brokers, and how full they are
 #[derive(clap::Args, Debug)]

@@ -4,16 +4,15 @@ use std::cmp::Reverse;
 
 use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_client::{Admin, PartitionDescription, ReplicaMove};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::cluster::{self, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::hidden;
+use klog_console::omissions;
+use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::selection::{Selected, selected};
 use serde::Serialize;
-
-use crate::admin_args::{Common, Destroy, admin};
-use crate::cluster::{self, Partition};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::hidden;
-use crate::omissions;
-use crate::output::{Row, Rows, count, note, or_dash};
-use crate::selection::{Selected, selected};
 
 /// Give partitions back to their preferred leaders, or an offline one to any replica
 #[derive(clap::Args, Debug)]

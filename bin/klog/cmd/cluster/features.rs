@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use klog_base::ErrorCode;
 use klog_client::{Admin, FeatureDowngrade, FeatureUpdate, Features};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::{Hint as _, advise, usage};
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Outcome, Row, Rows, or_dash};
 use serde::Serialize;
-
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::{Hint as _, advise, usage};
-use crate::omissions;
-use crate::output::{ListFormat, Outcome, Row, Rows, or_dash};
 
 /// Show the levels of the cluster's features; change them
 ///

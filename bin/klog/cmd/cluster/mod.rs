@@ -14,12 +14,11 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
+use klog_console::admin_args::{self, Common};
+use klog_console::logging::LogArgs;
+use klog_console::named_configs;
+use klog_console::values;
 use klog_survey::address;
-
-use crate::admin_args::{self, Common};
-use crate::logging::LogArgs;
-use crate::named_configs;
-use crate::values;
 
 /// Show the state of the cluster; change its nodes and settings
 ///

@@ -5,16 +5,15 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use klog_base::quoted;
+use klog_console::admin_args::Destroy;
+use klog_console::exit::{advise, usage};
+use klog_console::output::{message, note};
+use klog_console::{tunnel, values};
 use klog_log::LogDirError;
 use klog_net::{Dialer, TunnelFault};
 use klog_os::Os;
 use klog_quorum::{Survivor, SurvivorError};
 use tokio::time::timeout;
-
-use crate::admin_args::Destroy;
-use crate::exit::{advise, usage};
-use crate::output::{message, note};
-use crate::{tunnel, values};
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 

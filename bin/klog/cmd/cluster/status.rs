@@ -3,18 +3,17 @@
 use std::time::{Duration, Instant};
 
 use klog_client::{Admin, Client, ConfigResource, QuorumDescription, Withheld};
+use klog_console::admin_args::{self, Common};
+use klog_console::cluster::note_withheld;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::hidden;
+use klog_console::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
+use klog_console::survey::advised;
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::partitions::{self, PartitionRow};
 use klog_survey::{Controllers, Survey, findings, settings, voters};
 use serde::Serialize;
-
-use crate::admin_args::{self, Common};
-use crate::cluster::note_withheld;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::hidden;
-use crate::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
-use crate::survey::advised;
 
 pub const HELP: &str =
     "JSON and plain output have a line for the cluster, for each node and for each partition with a

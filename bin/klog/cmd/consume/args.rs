@@ -5,15 +5,14 @@ use clap::ValueEnum;
 use clap::builder::NonEmptyStringValueParser;
 use klog_base::TopicName;
 use klog_client::{Assignor, Isolation, OffsetReset};
-use regex::bytes::Regex;
-
-use crate::client_args::ClientArgs;
-use crate::exit::{Hint as _, usage};
-use crate::logging::LogArgs;
-use crate::output::{RecordFormat, local_time};
-use crate::schemas::{DecodeArgs, RegistryArgs};
-use crate::values;
+use klog_console::client_args::ClientArgs;
+use klog_console::exit::{Hint as _, usage};
+use klog_console::logging::LogArgs;
+use klog_console::output::{RecordFormat, local_time};
+use klog_console::schemas::{DecodeArgs, RegistryArgs};
+use klog_console::values;
 use klog_text::Template;
+use regex::bytes::Regex;
 
 /// The options that -h shows.
 const COMMON: [&str; 10] = [

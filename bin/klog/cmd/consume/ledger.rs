@@ -4,8 +4,7 @@
 use std::collections::VecDeque;
 
 use klog_client::CommittedOffset;
-
-use crate::cluster::Partition;
+use klog_console::cluster::Partition;
 
 /// Records of one partition that are in the outlet.
 pub struct Entry {

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::anyhow;
 use klog_client::PositionReset;
-
-use crate::cluster::Partition;
-use crate::omissions;
-use crate::output::{by_topic, count, in_short};
+use klog_console::cluster::Partition;
+use klog_console::omissions;
+use klog_console::output::{by_topic, count, in_short};
 
 #[derive(Default)]
 pub struct Losses {

@@ -12,16 +12,16 @@ use klog_client::{
     ClientError, CommittedOffset, ConsumeError, ConsumedRecord, Consumer, GroupConsumer,
     GroupError, GroupEvent, GroupProtocol, StartAt,
 };
+use klog_console::cluster::Partition;
+use klog_console::connect::explain;
+use klog_console::output::count;
+use klog_console::values::{self, StartPosition};
 
 use super::args::Commit;
 use super::ledger::{Entry, Ledger};
 use super::open_ranges::OpenRanges;
 use super::outlet::Outlet;
 use super::topics::{Planner, refuse, subscription};
-use crate::cluster::Partition;
-use crate::connect::explain;
-use crate::output::count;
-use crate::values::{self, StartPosition};
 
 /// The reader of stdout has this time to take the records of revoked partitions.
 const REVOCATION_WAIT: Duration = Duration::from_secs(1);

@@ -18,15 +18,14 @@ mod topics;
 use std::time::Duration;
 
 use klog_client::{ClientConfig, ConsumerConfig, Role};
-use klog_registry::client::RegistryClient;
-
-use crate::connect::{self, Properties};
-use crate::exit::{Ended, usage};
-use crate::logging::{self, LogArgs};
-use crate::output::{RecordFormat, note};
-use crate::schemas::Decoder;
-use crate::signals::Signals;
+use klog_console::connect::{self, Properties};
+use klog_console::exit::{Ended, usage};
+use klog_console::logging::{self, LogArgs};
+use klog_console::output::{RecordFormat, note};
+use klog_console::schemas::Decoder;
+use klog_console::signals::Signals;
 use klog_query::Query;
+use klog_registry::client::RegistryClient;
 use klog_text::Plain;
 
 pub use args::Args;

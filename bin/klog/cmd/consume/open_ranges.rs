@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use klog_base::{Millis, Order as _};
 use klog_client::{Admin, ConsumedRecord, Consumer, Isolation, OffsetSpec};
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::values;
 
 use super::range::OffsetRange;
 use super::topics::{Planner, future_until};
-use crate::cluster::{self, Offsets, Partition};
-use crate::values;
 
 /// The ranges that are not read to their end yet.
 pub struct OpenRanges {

@@ -6,6 +6,10 @@ use std::sync::Arc;
 use anyhow::anyhow;
 use klog_base::{escape_for_terminal, escape_json, is_inert, printable, shortened};
 use klog_client::ConsumedRecord;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{count, message, note};
+use klog_console::schemas::{Decoder, is_framed};
 use klog_query::{Query, QueryInput};
 use klog_record::TimestampType;
 use klog_text::{Plain, RecordView, Template, write_json};
@@ -13,10 +17,6 @@ use klog_text::{Plain, RecordView, Template, write_json};
 use super::filter::Filter;
 use super::outlet::{Outlet, Proof, Text};
 use super::table::{self, Table};
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{count, message, note};
-use crate::schemas::{Decoder, is_framed};
 
 /// The output format.
 pub enum Style {

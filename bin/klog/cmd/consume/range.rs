@@ -1,8 +1,7 @@
 //! Computes which offsets klog reads of a partition. Pure.
 
 use klog_client::OffsetReset;
-
-use crate::values::{EndPosition, StartPosition};
+use klog_console::values::{EndPosition, StartPosition};
 
 /// The offsets of a partition at the start of the command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -88,7 +87,7 @@ pub fn range(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::values::TimeSpec;
+    use klog_console::values::TimeSpec;
 
     const KNOWN: PartitionOffsets =
         PartitionOffsets { earliest: 10, latest: 20, from_found: None, until_time: None };

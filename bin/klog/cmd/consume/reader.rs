@@ -5,6 +5,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use klog_client::{ConsumedRecord, Consumer, OffsetSpec, StartAt};
+use klog_console::cluster::{self, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::{Ended, advise};
+use klog_console::output::Progress;
+use klog_console::signals::Signals;
 
 use super::args::Commit;
 use super::losses::Losses;
@@ -14,11 +19,6 @@ use super::outlet::Outlet;
 use super::print::Printer;
 use super::tail;
 use super::topics::{Planner, and_others, subscription};
-use crate::cluster::{self, Partition};
-use crate::connect::explain;
-use crate::exit::{Ended, advise};
-use crate::output::Progress;
-use crate::signals::Signals;
 
 /// How long a poll waits for records. klog notices after a poll that a partition is at its end.
 pub const POLL_TIMEOUT: Duration = Duration::from_millis(100);

@@ -4,6 +4,12 @@
 use anyhow::anyhow;
 use klog_base::quoted;
 use klog_client::{Client, ShareConfig, ShareRecord};
+use klog_console::connect::explain;
+use klog_console::exit::{Ended, advise, usage};
+use klog_console::omissions;
+use klog_console::output::{count, note};
+use klog_console::signals::Signals;
+use klog_console::values::StartPosition;
 use klog_queue::{
     GroupStart, MemberOptions, POLL, QueueError, ShareMember, Tally, Worker, WorkerHost,
 };
@@ -12,12 +18,6 @@ use super::args::Args;
 use super::outlet::{self, Outlet};
 use super::print::Printer;
 use super::reader::first_failure;
-use crate::connect::explain;
-use crate::exit::{Ended, advise, usage};
-use crate::omissions;
-use crate::output::{count, note};
-use crate::signals::Signals;
-use crate::values::StartPosition;
 
 pub struct ShareReader {
     member: ShareMember,

@@ -3,9 +3,8 @@
 use std::io::IsTerminal as _;
 
 use klog_base::printable;
+use klog_console::output::{is_narrow, local_time, table_pieces};
 use klog_text::RecordView;
-
-use crate::output::{is_narrow, local_time, table_pieces};
 
 const HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
 /// So many rows get the same layout.

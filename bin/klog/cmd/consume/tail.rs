@@ -11,13 +11,13 @@ use anyhow::anyhow;
 use bytes::Bytes;
 use klog_base::Millis;
 use klog_client::{ConsumedRecord, Consumer, OffsetReset, OffsetSpec, StartAt};
+use klog_console::cluster::{self, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
 
 use super::range::OffsetRange;
 use super::reader::POLL_TIMEOUT;
 use super::topics::Planner;
-use crate::cluster::{self, Partition};
-use crate::connect::explain;
-use crate::exit::advise;
 
 /// Offsets by partition.
 pub type Spans = BTreeMap<Partition, Range<i64>>;

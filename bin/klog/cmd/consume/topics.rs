@@ -9,15 +9,15 @@ use klog_base::{Millis, Order as _, TopicName};
 use klog_client::{
     Admin, Client, ConsumerConfig, Isolation, OffsetReset, OffsetSpec, Subscription, TopicListing,
 };
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::Hint as _;
+use klog_console::output::{count, note};
+use klog_console::values::{self, EndPosition, StartPosition};
 
 use super::args::Args;
 use super::range::{OffsetRange, OutOfRange, PartitionOffsets, range};
 use super::tail;
-use crate::cluster::{self, Offsets, Partition};
-use crate::connect::explain;
-use crate::exit::Hint as _;
-use crate::output::{count, note};
-use crate::values::{self, EndPosition, StartPosition};
 
 /// After the end of a time range, klog searches so many offsets for records that arrived late. The
 /// partitions share them.

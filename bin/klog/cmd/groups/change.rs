@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-/// A deletion; [`crate::output::Outcome`] adds `dry_run`.
+/// A deletion; [`klog_console::output::Outcome`] adds `dry_run`.
 #[derive(Serialize)]
 pub struct GroupChange<'a> {
     pub group: &'a str,

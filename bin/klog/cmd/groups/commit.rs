@@ -3,15 +3,15 @@
 use klog_base::ErrorCode;
 use klog_base::quoted;
 use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
 use serde::Serialize;
 
 use super::refusal;
 use super::share;
-use crate::cluster::{self, Offsets, Partition};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, note, or_dash};
 
 /// The change of one committed offset.
 #[derive(Serialize)]

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_client::{Admin, GroupListing, GroupState};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::Outcome;
 
 use super::change::GroupChange;
 use super::refusal;
-use crate::admin_args::{Common, Destroy, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Delete groups without members, and their committed offsets
 #[derive(clap::Args, Debug)]

@@ -3,17 +3,17 @@
 use klog_base::ErrorCode;
 use klog_base::quoted;
 use klog_client::ClientError;
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::cluster::Partition;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{Outcome, count};
+use klog_console::selection::{Selected, selected};
 
 use super::change::GroupChange;
 use super::refusal;
 use super::share;
-use crate::admin_args::{Common, Destroy, admin};
-use crate::cluster::Partition;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{Outcome, count};
-use crate::selection::{Selected, selected};
 
 /// Delete committed offsets of a group
 ///

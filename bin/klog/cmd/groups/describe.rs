@@ -1,11 +1,11 @@
 //! `klog groups describe`
 
 use klog_client::{Admin, GroupDescription};
+use klog_console::admin_args::{Common, client};
+use klog_console::omissions;
+use klog_console::output::note;
 
 use super::{matching, members, offsets, refusal, state};
-use crate::admin_args::{Common, client};
-use crate::omissions;
-use crate::output::note;
 
 /// Show offsets and lag, members, or the state of groups
 #[derive(clap::Args, Debug)]

@@ -1,14 +1,14 @@
 //! `klog groups export`
 
 use klog_client::Admin;
+use klog_console::admin_args::client;
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::explain;
+use klog_console::output::Stdout;
 
 use super::offset_line::OffsetLine;
 use super::refusal;
 use super::share;
-use crate::admin_args::client;
-use crate::client_args::ClientArgs;
-use crate::connect::explain;
-use crate::output::Stdout;
 
 /// Write the committed offsets of a group as JSON lines
 #[derive(clap::Args, Debug)]

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use klog_base::TopicName;
 use klog_client::{Admin, GroupOffsets};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::cluster::Partition;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::count;
 
 use super::commit::{self, How, LogEnds, Plan};
 use super::offset_line;
-use crate::admin_args::{Change, Common, admin};
-use crate::cluster::Partition;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::count;
 
 /// Commit offsets from JSON lines or Kafka's CSV on stdin
 #[derive(clap::Args, Debug)]

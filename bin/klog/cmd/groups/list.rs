@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use klog_client::{
     Admin, ClientError, ErrorCode, GroupDescription, GroupListing, GroupState, GroupType, Withheld,
 };
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::{Row, Rows, or_dash};
+use klog_console::values;
 use klog_survey::lag::total_lags;
 use regex::Regex;
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::{Row, Rows, or_dash};
-use crate::values;
 
 /// List groups
 #[derive(clap::Args, Debug)]
@@ -111,7 +110,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let names = Vec::from_iter(known.iter().map(|(name, _)| (*name).to_owned()));
     let described: BTreeMap<String, _> = admin.describe_groups(&names).await.into_iter().collect();
     if let Some(reason) = described.values().find_map(|it| it.as_ref().err()?.withheld()) {
-        crate::cluster::note_withheld("the members of all groups", reason);
+        klog_console::cluster::note_withheld("the members of all groups", reason);
     }
     let lags = match args.lag {
         true => Some(total_lags(&admin, &known).await.map_err(explain)?),
@@ -119,7 +118,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     };
     let answer = if !listed.is_empty() || !args.types.is_empty() || args.pattern.is_some() {
         "no such group: `klog groups list` shows all"
-    } else if args.state.is_empty() || crate::cluster::is_restricted(&admin).await {
+    } else if args.state.is_empty() || klog_console::cluster::is_restricted(&admin).await {
         super::none_seen(&admin).await
     } else {
         "no group is in this state: `klog groups list` shows all"

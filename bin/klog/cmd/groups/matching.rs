@@ -2,10 +2,9 @@
 
 use klog_base::Order as _;
 use klog_client::Admin;
-
-use crate::connect::explain;
-use crate::exit::{advise, usage};
-use crate::{omissions, values};
+use klog_console::connect::explain;
+use klog_console::exit::{advise, usage};
+use klog_console::{omissions, values};
 
 /// The groups that arguments stand for, each of them once.
 #[derive(Default)]

@@ -2,9 +2,8 @@
 
 use klog_base::quoted;
 use klog_client::{GroupDescription, GroupMember, GroupType, MemberAssignment};
+use klog_console::output::{ListFormat, Partitions, Row, Rows, in_short, note, or_dash};
 use serde::Serialize;
-
-use crate::output::{ListFormat, Partitions, Row, Rows, in_short, note, or_dash};
 
 #[derive(Serialize)]
 struct MemberRow {

@@ -20,11 +20,10 @@ mod state;
 
 use clap::Subcommand;
 use klog_client::Admin;
-
-use crate::admin_args;
-use crate::cluster;
-use crate::logging::LogArgs;
-use crate::named_configs;
+use klog_console::admin_args;
+use klog_console::cluster;
+use klog_console::logging::LogArgs;
+use klog_console::named_configs;
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]

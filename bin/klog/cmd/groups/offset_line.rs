@@ -6,14 +6,14 @@ use std::io::{BufRead as _, BufReader, Read};
 use anyhow::Context as _;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use klog_client::{CommittedOffset, GroupOffsets};
+use klog_console::cluster::Partition;
+use klog_console::exit::Hint as _;
+use klog_console::output::note;
+use klog_console::values;
+use klog_text::explain_json_error;
 use serde::{Deserialize, Serialize};
 
 use super::offset_csv::{CsvOffset, CsvReader};
-use crate::cluster::Partition;
-use crate::exit::Hint as _;
-use crate::output::note;
-use crate::values;
-use klog_text::explain_json_error;
 
 /// Limit for a line. Brokers limit the metadata of an offset to 4 KiB by default.
 const LINE_BYTES: u64 = 1 << 20;

@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::quoted;
 use klog_client::{Admin, Client, GroupDescription, GroupMember, GroupType, OffsetRange};
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::connect::explain;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
+use klog_console::values;
 use klog_survey::lag::{self, Progress};
 use serde::Serialize;
-
-use crate::cluster::{self, Offsets, Partition};
-use crate::connect::explain;
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, note, or_dash};
-use crate::values;
 
 /// A partition that the group has committed, or that is assigned to a member.
 #[derive(Serialize)]

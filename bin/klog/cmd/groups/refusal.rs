@@ -1,13 +1,12 @@
 //! Errors for changes that a group does not allow.
 
 use klog_base::ErrorCode;
+use klog_base::printable;
 use klog_base::quoted;
 use klog_base::shortened;
 use klog_client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
-
-use crate::connect::explain;
-use crate::exit::advise;
-use klog_base::printable;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
 
 /// Members that a hint names.
 const NAMED: usize = 3;

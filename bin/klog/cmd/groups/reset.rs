@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 use klog_client::{Admin, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
+use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
+use klog_console::cluster::{self, Partition, partitions_of};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::hidden;
+use klog_console::omissions;
+use klog_console::output::note;
+use klog_console::selection::{Selected, selected};
+use klog_console::values::{self, ResetPosition};
 
 use super::commit::{self, How, LogEnds, Plan};
 use super::matching::{self, Groups};
 use super::share;
-use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
-use crate::cluster::{self, Partition, partitions_of};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::hidden;
-use crate::omissions;
-use crate::output::note;
-use crate::selection::{Selected, selected};
-use crate::values::{self, ResetPosition};
 
 /// Set the committed offsets of groups without members
 #[derive(clap::Args, Debug)]

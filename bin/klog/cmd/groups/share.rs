@@ -1,9 +1,8 @@
 //! The start offsets of share groups, which the commands treat as committed offsets.
 
 use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, GroupType};
-
-use crate::connect::explain;
-use crate::exit::usage;
+use klog_console::connect::explain;
+use klog_console::exit::usage;
 
 pub async fn is_share_group(admin: &Admin, group: &str) -> bool {
     let described = admin.describe_groups(&[group.to_owned()]).await;

@@ -1,9 +1,8 @@
 //! `klog groups describe --state`
 
 use klog_client::GroupDescription;
+use klog_console::output::{ListFormat, Row, Rows, or_dash};
 use serde::Serialize;
-
-use crate::output::{ListFormat, Row, Rows, or_dash};
 
 #[derive(Serialize)]
 struct StateRow {

@@ -10,14 +10,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
 use klog_base::quoted;
+use klog_console::admin_args::Change;
+use klog_console::exit::{Hint as _, usage};
+use klog_console::output::{ListFormat, Row, Rows, note};
+use klog_console::{profile, values};
 use serde::Serialize;
 
 use self::authority::Authority;
 use self::texts::{Layout, Node};
-use crate::admin_args::Change;
-use crate::exit::{Hint as _, usage};
-use crate::output::{ListFormat, Row, Rows, note};
-use crate::{profile, values};
 
 /// Write the files of a secured cluster
 ///

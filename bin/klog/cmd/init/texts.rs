@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
+use klog_console::exit::{Hint as _, usage};
 use rustls::pki_types::DnsName;
 
 use super::authority::NODE_NAME;
-use crate::exit::{Hint as _, usage};
 
 /// From the port for clients to the one for controllers, as with `klog serve --peers`.
 const CONTROLLER: u16 = 1000;

@@ -1,14 +1,14 @@
 //! Adds a hint to each error of a mirror.
 
 use klog_base::{ErrorCode, quoted};
+use klog_console::connect::{self, Failure};
+use klog_console::exit::advise;
+use klog_console::hints::ClusterOptions;
+use klog_console::omissions;
 use klog_mirror::{FolderError, GroupRefusal, MirrorError, MirrorNote, SchemaFault, Side, Step};
 
 use super::Args;
 use super::sides::{SideArgs, login};
-use crate::connect::{self, Failure};
-use crate::exit::advise;
-use crate::hints::ClusterOptions;
-use crate::omissions;
 
 const EARLIER_TOPIC: &str = "the target has the records of the earlier topic";
 

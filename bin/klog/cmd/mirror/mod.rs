@@ -9,18 +9,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klog_base::TopicName;
+use klog_console::admin_args::{self, Change};
+use klog_console::exit::{Ended, advise, usage};
+use klog_console::logging::{self, LogArgs};
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Progress, Stdout, note};
+use klog_console::values::{self, TimeSpec};
 use klog_mirror::{MirrorJob, OnNote, Side, TopicPattern};
 use parking_lot::Mutex;
 
 use self::hints::{explain, explain_omission};
 use self::report::Report;
 use self::sides::{Location, SideArgs};
-use crate::admin_args::{self, Change};
-use crate::exit::{Ended, advise, usage};
-use crate::logging::{self, LogArgs};
-use crate::omissions;
-use crate::output::{ListFormat, Progress, Stdout, note};
-use crate::values::{self, TimeSpec};
 
 const RETRY_LIMIT: Duration = Duration::from_secs(30);
 

@@ -5,14 +5,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use klog_base::{TopicName, printable_message, with_causes};
+use klog_console::exit::Hint as _;
+use klog_console::output::{ListFormat, Progress, Row, Rows, count, note, or_dash, size};
 use klog_mirror::{
     Compared, CopyObserver, Extent, Groups, MirrorError, Partition, PieceCount, PlannedChange,
     PlannedTopic, Positions, RefusedGroups, Topic,
 };
 use serde::Serialize;
-
-use crate::exit::Hint as _;
-use crate::output::{ListFormat, Progress, Row, Rows, count, note, or_dash, size};
 
 const LAG_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -176,21 +175,25 @@ pub fn print_plan(planned: Vec<PlannedTopic>, format: ListFormat) -> anyhow::Res
     rows.finish_or(|| "the source has no topics".to_owned())
 }
 
-impl Row for Compared {
+#[derive(Serialize)]
+#[serde(transparent)]
+struct ComparedRow(Compared);
+
+impl Row for ComparedRow {
     const HEADER: &'static [&'static str] =
         &["topic", "equal", "cleaned", "pending", "different", "detail"];
     const NUMBERS: &'static [&'static str] = &["equal", "cleaned", "pending", "different"];
 
     fn cells(&self) -> Vec<String> {
-        let numbers = [self.equal, self.cleaned, self.pending, self.different];
-        let mut cells = vec![self.topic.clone()];
+        let numbers = [self.0.equal, self.0.cleaned, self.0.pending, self.0.different];
+        let mut cells = vec![self.0.topic.clone()];
         cells.extend(numbers.map(|number| number.to_string()));
-        cells.push(or_dash(&self.detail));
+        cells.push(or_dash(&self.0.detail));
         cells
     }
 
     fn is_bad(&self) -> bool {
-        self.pending > 0 || self.different > 0
+        self.0.pending > 0 || self.0.different > 0
     }
 }
 
@@ -199,8 +202,9 @@ impl Row for Compared {
 /// # Errors
 /// If the sides differ, or stdout cannot be written.
 pub fn print_comparison(compared: Vec<Compared>, format: ListFormat) -> anyhow::Result<()> {
+    let compared = Vec::from_iter(compared.into_iter().map(ComparedRow));
     let bad = compared.iter().filter(|row| row.is_bad()).count();
-    let hint = match compared.iter().any(|row| row.different > 0) {
+    let hint = match compared.iter().any(|row| row.0.different > 0) {
         true => "the column detail names the first difference of each topic",
         false => "the same command without --verify copies the pending records",
     };

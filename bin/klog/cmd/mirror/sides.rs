@@ -7,14 +7,14 @@ use std::time::Duration;
 use anyhow::Context as _;
 use klog_base::quoted;
 use klog_client::{ConnectionError, Role};
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::{Login, Properties};
+use klog_console::exit::{Hint as _, usage};
+use klog_console::{admin_args, profile, values};
 use klog_mirror::{Place, Registries, Side};
 use klog_registry::client::RegistryClient;
 
 use super::Args;
-use crate::client_args::ClientArgs;
-use crate::connect::{Login, Properties};
-use crate::exit::{Hint as _, usage};
-use crate::{admin_args, profile, values};
 
 /// The pause between two attempts to connect.
 const PAUSE: Duration = Duration::from_millis(200);

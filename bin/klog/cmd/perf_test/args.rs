@@ -7,16 +7,16 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use klog_base::TopicName;
 use klog_client::{ClientConfig, Compression, ProducerConfig, Role};
+use klog_console::connect::Properties;
+use klog_console::exit::{Hint as _, usage};
+use klog_console::output::ListFormat;
+use klog_console::producer_args::ProducerArgs;
+use klog_console::values;
 use klog_perf::{Payload, RunLength, SendRate};
+use klog_text::lines::{Lines, TextStream};
 
 use super::page::Settings;
 use super::report::Test;
-use crate::connect::Properties;
-use crate::exit::{Hint as _, usage};
-use crate::output::ListFormat;
-use crate::producer_args::ProducerArgs;
-use crate::values;
-use klog_text::lines::{Lines, TextStream};
 
 /// The duration of a test without --records and --duration.
 const DEFAULT_DURATION: Duration = Duration::from_secs(10);
@@ -121,9 +121,9 @@ impl RecordArgs {
             named("acks", format!("{:?}", producer.acks).to_lowercase()),
             named("idempotent", producer.idempotent),
             named("compression", describe_compression(producer.compression)),
-            named("batch size", crate::output::size(producer.batch_bytes as u64)),
+            named("batch size", klog_console::output::size(producer.batch_bytes as u64)),
             named("linger", format!("{:?}", producer.linger)),
-            named("buffer", crate::output::size(producer.buffer_bytes as u64)),
+            named("buffer", klog_console::output::size(producer.buffer_bytes as u64)),
         ]
     }
 }

@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use klog_base::TopicName;
 use klog_client::Role;
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::Properties;
+use klog_console::signals::Signals;
+use klog_console::values;
 use klog_perf::{self as perf, AckServer, ProduceLoad, SendRate};
 
 use super::args::{LengthArgs, OutArgs, RecordArgs, named};
 use super::clients;
 use super::report::{carry_out, explained};
 use super::watch::open_log;
-use crate::client_args::ClientArgs;
-use crate::connect::Properties;
-use crate::signals::Signals;
-use crate::values;
 
 /// For the connection to the own process.
 const TIMEOUT: Duration = Duration::from_secs(30);

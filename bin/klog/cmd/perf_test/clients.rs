@@ -2,10 +2,9 @@
 //! separate program.
 
 use klog_client::{Client, ClientConfig};
-
-use crate::connect;
-use crate::exit::Ended;
-use crate::signals::Signals;
+use klog_console::connect;
+use klog_console::exit::Ended;
+use klog_console::signals::Signals;
 
 /// Connects `count` clients.
 ///

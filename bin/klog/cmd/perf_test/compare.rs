@@ -6,6 +6,12 @@ use std::time::Duration;
 use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Admin, Client, NewTopic, Role};
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::{self, Properties, explain};
+use klog_console::exit::Ended;
+use klog_console::output::{ListFormat, Progress, Row, Rows};
+use klog_console::signals::Signals;
+use klog_console::values;
 use klog_perf::{Run, RunLength, Summary};
 use serde::Serialize;
 
@@ -15,12 +21,6 @@ use super::clients;
 use super::page;
 use super::report::{explained, missed_rate, note_if_empty, succeeded};
 use super::watch::watch;
-use crate::client_args::ClientArgs;
-use crate::connect::{self, Properties, explain};
-use crate::exit::Ended;
-use crate::output::{ListFormat, Progress, Row, Rows};
-use crate::signals::Signals;
-use crate::values;
 
 /// Compare two brokers, in the order A B B A
 ///

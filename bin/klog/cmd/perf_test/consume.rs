@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use klog_base::{TopicName, printable_message};
 use klog_client::{ClientConfig, ConsumerConfig, Isolation, OffsetReset, Role};
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::Properties;
+use klog_console::output::{ListFormat, message, note};
+use klog_console::signals::Signals;
+use klog_console::values;
 use klog_perf::{ConsumeLoad, Consumers, RunLength};
 
 use super::args::{describe_length, named};
 use super::report::{Test, carry_out, explained};
 use super::{clients, topic};
-use crate::client_args::ClientArgs;
-use crate::connect::Properties;
-use crate::output::{ListFormat, message, note};
-use crate::signals::Signals;
-use crate::values;
 
 /// Records that one poll returns at most.
 pub const POLL_RECORDS: usize = 20_000;

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use klog_client::Role;
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::Properties;
+use klog_console::signals::Signals;
+use klog_console::values;
 use klog_perf::{self as perf, EndToEndLoad, ProduceLoad, RunLength, SendRate};
 
 use super::args::{OutArgs, RecordArgs, TargetArgs, named, rate};
 use super::report::{carry_out, explained};
 use super::watch::open_log;
 use super::{clients, consume, topic};
-use crate::client_args::ClientArgs;
-use crate::connect::Properties;
-use crate::signals::Signals;
-use crate::values;
 
 /// Measure the time from when a record is due until a consumer has it
 ///

@@ -14,9 +14,8 @@ mod topic;
 mod watch;
 
 use clap::Subcommand;
-
-use crate::logging::{self, LogArgs};
-use crate::signals::Signals;
+use klog_console::logging::{self, LogArgs};
+use klog_console::signals::Signals;
 
 /// Measure throughput and latency of klog or any Kafka cluster
 ///

@@ -1,15 +1,15 @@
 //! `klog perf-test produce`
 
 use klog_client::Role;
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::Properties;
+use klog_console::signals::Signals;
 use klog_perf::{self as perf, ProduceLoad, SendRate};
 
 use super::args::{LengthArgs, OutArgs, RecordArgs, TargetArgs, send_rate};
 use super::report::{carry_out, explained};
 use super::watch::open_log;
 use super::{clients, topic};
-use crate::client_args::ClientArgs;
-use crate::connect::Properties;
-use crate::signals::Signals;
 
 /// Measure writing, at a fixed rate or as fast as possible
 #[derive(clap::Args, Debug)]

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Progress, Row, Rows, message};
+use klog_console::signals::Signals;
 use klog_perf::{Failure, Histogram, Run, RunLength, SendRate, Summary};
 use serde::Serialize;
 
 use super::page::{self, Settings};
 use super::watch::{CATCH_UP, Log, Outcome, watch};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{ListFormat, Progress, Row, Rows, message};
-use crate::signals::Signals;
 
 /// Explains the latencies of a closed loop.
 const CLOSED_LOOP_NOTE: &str = "closed loop: the latencies include the wait in the producer's own buffer, so this is not a service time; --rate N measures one";

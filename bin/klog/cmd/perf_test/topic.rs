@@ -2,9 +2,8 @@
 
 use klog_base::TopicName;
 use klog_client::{Admin, Client, ClientError, NewTopic};
-
-use crate::connect::explain;
-use crate::exit::{Hint as _, advise};
+use klog_console::connect::explain;
+use klog_console::exit::{Hint as _, advise};
 
 /// Creates the topic if it is missing and `partitions` is set. Returns its number of partitions.
 ///

@@ -6,11 +6,11 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Context as _;
+use klog_console::output::Progress;
+use klog_console::signals::Signals;
 use klog_perf::{Failure, Interval, IntervalLog, Run, Summary};
 
 use super::report::millis;
-use crate::output::Progress;
-use crate::signals::Signals;
 
 /// How long after the end of the duration a producer may still send records that were due before it.
 pub const CATCH_UP: Duration = Duration::from_secs(1);

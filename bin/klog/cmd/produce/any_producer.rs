@@ -5,9 +5,8 @@ use klog_client::{
     Client, Delivery, ErrorClass, ProduceError, Producer, ProducerConfig, ProducerRecord, Totals,
     TransactionError, TransactionalProducer,
 };
-
-use crate::connect::explain;
-use crate::exit::advise;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
 
 /// A plain producer, or a transactional one with an open transaction.
 pub enum AnyProducer {

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use clap::ValueEnum;
 use klog_base::TopicName;
+use klog_console::byte_formats::ByteFormatArgs;
+use klog_console::client_args::ClientArgs;
+use klog_console::exit::{advise, usage};
+use klog_console::output::LineFormat;
+use klog_console::producer_args::ProducerArgs;
+use klog_console::schemas::RegistryArgs;
+use klog_console::values;
 
 use super::encode::EncodeArgs;
-use crate::byte_formats::ByteFormatArgs;
-use crate::client_args::ClientArgs;
-use crate::exit::{advise, usage};
-use crate::output::LineFormat;
-use crate::producer_args::ProducerArgs;
-use crate::schemas::RegistryArgs;
-use crate::values;
 
 /// Write records to a topic, one per line of files or stdin
 ///

@@ -9,13 +9,13 @@ use std::task::Poll;
 
 use anyhow::Context as _;
 use klog_client::{ProducerRecord, RecordMetadata};
+use klog_console::output::{LineFormat, Stdout, count};
 use parking_lot::Mutex;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
 use super::any_producer::AnyProducer;
 use super::ledger::{Ledger, Tally};
-use crate::output::{LineFormat, Stdout, count};
 
 /// The ledger holds about so many records at most, however small they are.
 const MAX_BACKLOG: usize = 500_000;

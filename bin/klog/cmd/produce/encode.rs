@@ -5,13 +5,12 @@ use std::collections::{BTreeMap, HashMap};
 use anyhow::Context as _;
 use bytes::Bytes;
 use clap::ValueEnum;
+use klog_console::exit::{advise, usage};
+use klog_console::schemas::{FileOrSubject, NamedSource, SchemaFile, explain, no_registry};
 use klog_registry::client::{Registered, RegistryClient};
 use klog_schema::framing::{self, KEY_HEADER, SchemaId, VALUE_HEADER};
 use klog_schema::{Format, Mismatch, Schema};
 use serde_json::value::RawValue;
-
-use crate::exit::{advise, usage};
-use crate::schemas::{FileOrSubject, NamedSource, SchemaFile, explain, no_registry};
 
 /// The options that encode records.
 #[derive(clap::Args, Debug)]

@@ -8,6 +8,7 @@ use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klog_console::signals::Signals;
 use klog_text::lines::{LoneCr, NotText, TextStream};
 use memchr::memmem;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -15,7 +16,6 @@ use rustix::io::Errno;
 use tokio::sync::mpsc;
 
 use super::source::Source;
-use crate::signals::Signals;
 
 /// Bytes requested by one read.
 const BLOCK: usize = 256 * 1024;

@@ -22,14 +22,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
 use klog_client::{Admin, ClientConfig, ProducerConfig, Role, partitioner_by_name};
+use klog_console::connect::{self, Properties};
+use klog_console::exit::{Ended, usage};
+use klog_console::logging::{self, LogArgs};
+use klog_console::omissions;
+use klog_console::output::{Progress, count, message};
+use klog_console::signals::{Signals, over_echo};
 use klog_registry::client::RegistryClient;
-
-use crate::connect::{self, Properties};
-use crate::exit::{Ended, usage};
-use crate::logging::{self, LogArgs};
-use crate::omissions;
-use crate::output::{Progress, count, message};
-use crate::signals::{Signals, over_echo};
 
 use any_producer::AnyProducer;
 pub use args::Args;

@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
 use klog_client::{Admin, ClientError, NewTopic, ProducerRecord};
+use klog_console::exit::advise;
+use klog_console::output::{Progress, count};
+use klog_console::signals::Signals;
 use klog_record::{BatchBuilder, HEADER_LEN};
 use memchr::memmem;
 use tokio::time::{Instant, timeout_at};
@@ -12,9 +15,6 @@ use super::args::Args;
 use super::input::Input;
 use super::record_reader::RecordReader;
 use super::source::Source;
-use crate::exit::advise;
-use crate::output::{Progress, count};
-use crate::signals::Signals;
 
 /// How long and how far klog reads ahead in a pipe, for the partitions that the lines name.
 const LOOK_AHEAD: Duration = Duration::from_millis(250);

@@ -2,8 +2,7 @@
 //! timestamp or a missing key. Without later records in flight, `--skip` then repeats nothing.
 
 use klog_client::ProducerRecord;
-
-use crate::values;
+use klog_console::values;
 
 /// No useful topic refuses a smaller record.
 const SAFE_BYTES: usize = 512;

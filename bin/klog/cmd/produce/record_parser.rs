@@ -4,16 +4,16 @@ use bytes::Bytes;
 use bytestring::ByteString;
 use klog_base::TopicName;
 use klog_client::ProducerRecord;
+use klog_console::values;
 use klog_registry::client::RegistryClient;
 use klog_schema::framing::SchemaId;
+use klog_text::{
+    ByteFormat, Misfit, Timestamp, explain_json_error, json_field, json_text, parse_json,
+};
 use memchr::memmem;
 
 use super::args::{Args, InputFormat};
 use super::encode::{Encoders, LineSchema, take_json};
-use crate::values;
-use klog_text::{
-    ByteFormat, Misfit, Timestamp, explain_json_error, json_field, json_text, parse_json,
-};
 
 /// The places in [`Encoders`].
 const KEY: usize = 0;

@@ -5,6 +5,7 @@ use std::mem::{Discriminant, discriminant};
 use anyhow::anyhow;
 use bytes::Bytes;
 use klog_client::ProducerRecord;
+use klog_console::exit::advise;
 use klog_text::csv::{CsvError, CsvLine, CsvOptions, CsvRows};
 use klog_text::lines::{Lines, LoneCr};
 
@@ -12,7 +13,6 @@ use super::args::{Args, InputFormat};
 use super::input::{Block, Framing, InputError};
 use super::record_parser::{InvalidRecord, RecordParser};
 use super::source::{Places, Source};
-use crate::exit::advise;
 
 /// Ends a record unless -D names another delimiter.
 const LINE_END: Bytes = Bytes::from_static(b"\n");

@@ -1,11 +1,11 @@
 //! Tells how far an import has come, and how `--skip` continues it.
 
 use anyhow::anyhow;
+use klog_console::exit::advise;
+use klog_console::output::count;
 
 use super::ledger::Tally;
 use super::source::Places;
-use crate::exit::advise;
-use crate::output::count;
 
 /// An import that has stopped before its end, outside of a transaction.
 pub struct Remainder<'a> {

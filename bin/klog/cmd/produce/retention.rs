@@ -3,9 +3,8 @@
 
 use klog_base::{Millis, TopicName};
 use klog_client::{Admin, ConfigResource};
-
-use crate::output::local_time;
-use crate::values;
+use klog_console::output::local_time;
+use klog_console::values;
 
 /// Younger timestamps need no check: no useful topic deletes records that soon.
 const OLD_MS: i64 = 60_000;

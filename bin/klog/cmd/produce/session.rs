@@ -4,6 +4,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use klog_client::{ClientError, ProduceError, ProducerRecord};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{Progress, message};
+use klog_console::signals::{Signals, over_echo};
 
 use super::args::Args;
 use super::deliveries::Deliveries;
@@ -15,11 +20,6 @@ use super::rate_limiter::RateLimiter;
 use super::record_reader::RecordReader;
 use super::resume::Remainder;
 use super::retention::RetentionCheck;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{Progress, message};
-use crate::signals::{Signals, over_echo};
 
 /// Interval of the check for failed records while the input is silent.
 pub const FAILURE_CHECK: Duration = Duration::from_millis(200);

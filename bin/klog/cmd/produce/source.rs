@@ -8,9 +8,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use klog_console::exit::{Hint as _, usage};
 use rustix::fs::OFlags;
-
-use crate::exit::{Hint as _, usage};
 
 /// One part of the input.
 #[derive(Clone, Debug, PartialEq, Eq)]

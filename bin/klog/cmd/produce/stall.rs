@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use klog_client::Client;
+use klog_console::exit::advise;
+use klog_console::reach;
 
 use super::args::Args;
 use super::deliveries::Tracker;
 use super::session::FAILURE_CHECK;
-use crate::exit::advise;
-use crate::reach;
 
 /// Returns if the first records wait for --timeout and their leader refuses connections, or if no
 /// record gets an outcome within `deadline`. Without one, `delivery.timeout.ms` bounds the wait, so

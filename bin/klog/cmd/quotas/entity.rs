@@ -3,9 +3,8 @@
 use std::net::IpAddr;
 
 use clap::builder::NonEmptyStringValueParser;
+use klog_console::exit::{advise, usage};
 use klog_quota::{Part, QuotaEntity};
-
-use crate::exit::{advise, usage};
 
 /// The clients that a quota is for. The names are those of Kafka's `kafka-configs`.
 #[derive(clap::Args, Debug)]

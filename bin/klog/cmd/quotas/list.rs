@@ -1,10 +1,11 @@
 //! `klog quotas list`
 
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::Rows;
+
 use super::Quota;
 use super::entity::EntityArgs;
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::Rows;
 
 /// List quotas
 ///

@@ -6,12 +6,11 @@ mod set;
 mod unset;
 
 use clap::Subcommand;
+use klog_console::admin_args;
+use klog_console::logging::LogArgs;
+use klog_console::output::{Row, or_dash};
 use klog_quota::{Part, QuotaEntity};
 use serde::{Serialize, Serializer};
-
-use crate::admin_args;
-use crate::logging::LogArgs;
-use crate::output::{Row, or_dash};
 
 /// List, set and remove the quotas that limit the rates of clients
 #[derive(clap::Args, Debug)]

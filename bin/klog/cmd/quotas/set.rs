@@ -2,14 +2,14 @@
 
 use anyhow::Context as _;
 use klog_config::nearest;
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::Outcome;
+use klog_console::values;
 use klog_quota::QuotaKey;
 
 use super::Quota;
 use super::entity::EntityArgs;
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::output::Outcome;
-use crate::values;
 
 /// Set quotas
 ///

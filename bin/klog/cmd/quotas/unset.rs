@@ -1,16 +1,16 @@
 //! `klog quotas unset`
 
 use anyhow::Context as _;
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::Outcome;
 use klog_quota::QuotaKey;
 
 use super::Quota;
 use super::entity::EntityArgs;
 use super::set::key;
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Remove quotas
 ///

@@ -1,16 +1,16 @@
 //! `klog schemas config`
 
 use clap::builder::NonEmptyStringValueParser;
+use klog_console::admin_args::Change;
+use klog_console::exit::advise;
+use klog_console::output::{Outcome, Row, Rows, or_dash};
+use klog_console::schemas::explain;
 use klog_registry::client::{RegistryClient, RegistryError};
 use klog_registry::{Level, Mode};
 use serde::Serialize;
 use serde_json::json;
 
 use super::Common;
-use crate::admin_args::Change;
-use crate::exit::advise;
-use crate::output::{Outcome, Row, Rows, or_dash};
-use crate::schemas::explain;
 
 /// Show or set the compatibility level and the mode
 #[derive(clap::Args, Debug)]

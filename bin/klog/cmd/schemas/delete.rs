@@ -1,14 +1,14 @@
 //! `klog schemas delete`
 
 use anyhow::Context as _;
+use klog_console::admin_args::Destroy;
+use klog_console::omissions;
+use klog_console::output::Outcome;
+use klog_console::schemas::{SubjectVersion, explain};
 use klog_registry::client::{RegistryClient, RegistryError};
 use serde_json::json;
 
 use super::Common;
-use crate::admin_args::Destroy;
-use crate::omissions;
-use crate::output::Outcome;
-use crate::schemas::{SubjectVersion, explain};
 
 /// Delete subjects, or single versions
 ///

@@ -7,12 +7,11 @@ mod submit;
 mod takeover;
 
 use clap::Subcommand;
+use klog_console::admin_args;
+use klog_console::logging::LogArgs;
+use klog_console::output::ListFormat;
+use klog_console::schemas::{RegistryOnlyArgs, no_registry};
 use klog_registry::client::RegistryClient;
-
-use crate::admin_args;
-use crate::logging::LogArgs;
-use crate::output::ListFormat;
-use crate::schemas::{RegistryOnlyArgs, no_registry};
 
 /// List, register and check the schemas in a schema registry
 ///

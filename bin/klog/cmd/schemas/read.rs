@@ -4,6 +4,10 @@ use std::io::IsTerminal as _;
 
 use anyhow::Context as _;
 use clap::builder::NonEmptyStringValueParser;
+use klog_base::printable;
+use klog_console::output::{ListFormat, Row, Rows, Stdout};
+use klog_console::schemas::{SubjectVersion, explain};
+use klog_query::indented;
 use klog_registry::Reference;
 use klog_registry::client::{Registered, RegistryClient, RegistryError, VersionChoice};
 use klog_schema::Format;
@@ -11,10 +15,6 @@ use klog_schema::framing::SchemaId;
 use serde::Serialize;
 
 use super::Common;
-use crate::output::{ListFormat, Row, Rows, Stdout};
-use crate::schemas::{SubjectVersion, explain};
-use klog_base::printable;
-use klog_query::indented;
 
 /// List the subjects, or the versions of one subject
 #[derive(clap::Args, Debug)]

@@ -5,18 +5,18 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser as _};
+use klog_base::printable;
+use klog_console::admin_args::Change;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Outcome, Stdout};
+use klog_console::schemas::{NamedSource, ProtoTree, SchemaFile, SubjectVersion, explain};
 use klog_registry::client::RegistryClient;
 use klog_registry::{Definition, Reference, context_of};
 use klog_schema::{Format, imported_paths};
 use serde_json::json;
 
 use super::Common;
-use crate::admin_args::Change;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{ListFormat, Outcome, Stdout};
-use crate::schemas::{NamedSource, ProtoTree, SchemaFile, SubjectVersion, explain};
-use klog_base::printable;
 
 /// Register a schema as the next version of a subject
 ///

@@ -1,11 +1,11 @@
 //! `klog schemas check-takeover`
 
 use klog_base::printable;
+use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::schemas::explain;
 use klog_registry::client::{Obstacle, Takeover};
 
 use super::Common;
-use crate::output::{Row, Rows, count, note, or_dash};
-use crate::schemas::explain;
 
 /// List what klog could not serve in place of a registry
 ///
@@ -20,12 +20,16 @@ pub struct Args {
     common: Common,
 }
 
-impl Row for Obstacle {
+#[derive(serde::Serialize)]
+#[serde(transparent)]
+struct ObstacleRow(Obstacle);
+
+impl Row for ObstacleRow {
     const HEADER: &'static [&'static str] = &["subject", "version", "problem"];
     const NUMBERS: &'static [&'static str] = &["version"];
 
     fn cells(&self) -> Vec<String> {
-        vec![or_dash(&self.subject), or_dash(&self.version), self.problem.clone()]
+        vec![or_dash(&self.0.subject), or_dash(&self.0.version), self.0.problem.clone()]
     }
 }
 
@@ -42,7 +46,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         ));
     }
     let (mut rows, problems) = (Rows::new(args.common.format), obstacles.len() as u64);
-    obstacles.into_iter().try_for_each(|it| rows.push(it))?;
+    obstacles.into_iter().try_for_each(|it| rows.push(ObstacleRow(it)))?;
     let versions = count(versions as u64, "version");
     rows.finish_or(|| format!("klog can serve this registry; checked {versions}"))?;
     anyhow::ensure!(problems == 0, "found {} in {versions}", count(problems, "problem"));

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::values;
+use klog_console::values;
 
 /// Run a broker
 ///

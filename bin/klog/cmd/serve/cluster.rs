@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail};
 use klog_base::quoted;
+use klog_console::exit::{Ended, Hint as _, advise};
+use klog_console::logging::LogArgs;
+use klog_console::signals::Signals;
 use klog_startup::joining::local::{self, LayoutError, SharedSettings};
 use tokio::sync::{mpsc, watch};
 
@@ -14,10 +17,6 @@ use super::args::Args;
 use super::hints::CONTROLLER_PORT;
 use super::ready;
 use super::settings::{self, REGISTRY_KEY};
-use crate::exit::{Ended, Hint as _, advise};
-use crate::logging::LogArgs;
-use crate::signals::Signals;
-
 use node::{Event, Node};
 
 const DATA: &str = "klog-cluster";

@@ -5,11 +5,10 @@ use std::path::Path;
 use anyhow::anyhow;
 use klog_base::quoted;
 use klog_config::{BrokerConfig, Topology};
+use klog_console::exit::Hint as _;
 use klog_log::file_names::{LEADER_EPOCH_CHECKPOINT, META_PROPERTIES, PARTITION_METADATA};
 use klog_log::partition_of;
 use klog_quorum::metadata_partition;
-
-use crate::exit::Hint as _;
 
 /// The file that marks a folder of `klog mirror`.
 const MIRROR_MANIFEST: &str = "mirror.json";

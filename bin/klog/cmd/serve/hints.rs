@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use klog_base::quoted;
+use klog_console::exit::advise;
 use klog_log::LogDirError;
 use klog_log::file_names::META_PROPERTIES;
 use klog_net::BindError;
@@ -11,7 +12,6 @@ use klog_quorum::StartError as MetadataError;
 use klog_startup::{IdentityError, StartError};
 
 use super::takeover;
-use crate::exit::advise;
 
 pub const OTHER_CLUSTER: &str = "select an empty --data-dir to join that cluster; `klog consume | klog produce` copies topics there";
 pub const CONTROLLER_PORT: &str = "--controller-listen HOST:PORT selects one";

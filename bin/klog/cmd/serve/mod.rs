@@ -25,10 +25,10 @@ use klog_startup::{
 
 pub use args::Args;
 
-use crate::exit::Ended;
-use crate::logging::{self, LogArgs};
-use crate::output::{Stdout, count};
-use crate::signals::Signals;
+use klog_console::exit::Ended;
+use klog_console::logging::{self, LogArgs};
+use klog_console::output::{Stdout, count};
+use klog_console::signals::Signals;
 
 const UNCLEAN: &str = "the stop was not clean: the next start recovers the logs";
 

@@ -3,6 +3,10 @@
 use anyhow::anyhow;
 use klog_client::Role;
 use klog_config::{BrokerConfig, Entry};
+use klog_console::client_args::ClientArgs;
+use klog_console::connect::Properties;
+use klog_console::exit::{Hint as _, advise};
+use klog_console::security::protocol_hint;
 use klog_quorum::{JoinError, JoinLinks};
 use klog_startup::NodeLinks;
 use klog_startup::joining::{
@@ -13,10 +17,6 @@ use klog_startup::joining::{
 use super::args::Args;
 use super::hints::{CONTROLLER_PORT, OTHER_CLUSTER};
 use super::settings;
-use crate::client_args::ClientArgs;
-use crate::connect::Properties;
-use crate::exit::{Hint as _, advise};
-use crate::security::protocol_hint;
 
 /// The place of a node among others.
 pub struct Neighbours {

@@ -9,14 +9,14 @@ use klog_base::{Order as _, decode_properties, decode_text};
 use klog_config::{
     BrokerConfig, ConfigError, Entry, Key, Loaded, Source, parse_properties, parse_yaml,
 };
+use klog_console::exit::{Hint as _, advise};
+use klog_console::output::{ListFormat, Row, Rows};
+use klog_console::values::config_value;
 use klog_startup::sasl_listeners;
 use serde::Serialize;
 
 use super::args::Args;
 use super::{environment, neighbours};
-use crate::exit::{Hint as _, advise};
-use crate::output::{ListFormat, Row, Rows};
-use crate::values::config_value;
 
 /// The key that `--registry` sets.
 pub const REGISTRY_KEY: &str = "klog.schema.registry.listener";

@@ -3,11 +3,10 @@
 use std::fmt::Write as _;
 
 use klog_config::BrokerConfig;
+use klog_console::exit::advise;
 use klog_os::Os;
 use klog_startup::{TakeoverError, find_takeover, takeover_warnings};
 use klog_zookeeper::ZooKeeperError;
-
-use crate::exit::advise;
 
 /// Lines about the cluster that the first start would take over. Nothing without one.
 ///

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use klog_client::{Admin, DelegationToken};
+use klog_console::admin_args::{Change, Common, Destroy, admin};
+use klog_console::exit::Hint as _;
+use klog_console::output::{Outcome, local_time};
+use klog_console::values;
 use serde::Serialize;
 
 use super::explain;
-use crate::admin_args::{Change, Common, Destroy, admin};
-use crate::exit::Hint as _;
-use crate::output::{Outcome, local_time};
-use crate::values;
 
 /// Make a token valid for longer
 #[derive(clap::Args, Debug)]

@@ -5,13 +5,13 @@ use std::time::Duration;
 use anyhow::Context as _;
 use klog_apply::acl_syntax::principal;
 use klog_auth::Principal;
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::output::{ListFormat, Outcome, Stdout, local_time, note};
+use klog_console::values;
 use serde::Serialize;
 
 use super::explain;
 use super::list::ListedToken;
-use crate::admin_args::{Change, Common, admin};
-use crate::output::{ListFormat, Outcome, Stdout, local_time, note};
-use crate::values;
 
 /// Create a token, and print the client properties that log in with it
 ///

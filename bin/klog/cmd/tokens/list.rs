@@ -1,11 +1,11 @@
 //! `klog tokens list`
 
 use klog_client::DelegationToken;
+use klog_console::admin_args::{Common, admin};
+use klog_console::output::{Row, Rows, local_time};
 use serde::Serialize;
 
 use super::explain;
-use crate::admin_args::{Common, admin};
-use crate::output::{Row, Rows, local_time};
 
 /// List the tokens that you may see, without their passwords
 #[derive(clap::Args, Debug)]

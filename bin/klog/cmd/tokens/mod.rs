@@ -7,10 +7,9 @@ mod list;
 use clap::Subcommand;
 use klog_base::ErrorCode;
 use klog_client::ClientError;
-
-use crate::admin_args;
-use crate::exit::advise;
-use crate::logging::LogArgs;
+use klog_console::admin_args;
+use klog_console::exit::advise;
+use klog_console::logging::LogArgs;
 
 /// List, create, renew and expire delegation tokens
 ///
@@ -62,10 +61,10 @@ fn explain(error: ClientError) -> anyhow::Error {
             "only a token's owner, its requester and its renewers may change it"
         }
         Some(ErrorCode::DelegationTokenAuthorizationFailed) => {
-            &crate::connect::Login::current().grant("create-tokens", "user:User:OWNER")
+            &klog_console::connect::Login::current().grant("create-tokens", "user:User:OWNER")
         }
         Some(ErrorCode::DelegationTokenExpired) => "`klog tokens create` makes a new one",
-        _ => return crate::connect::explain(error),
+        _ => return klog_console::connect::explain(error),
     };
     advise(error, hint)
 }

@@ -3,11 +3,13 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use klog_base::printable;
 use klog_base::{TopicName, with_causes};
 use klog_client::{
     Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, Isolation, PartitionDescription,
     StartAt,
 };
+use klog_console::cluster::Partition;
 use klog_survey::lag::Position;
 use klog_survey::partitions::ids;
 use tokio::sync::mpsc::Sender;
@@ -15,8 +17,6 @@ use tokio::sync::mpsc::Sender;
 use super::figures::Figures;
 use super::rows::{Rate, bytes};
 use super::sheet::{Cell, Listed};
-use crate::cluster::Partition;
-use klog_base::printable;
 
 /// A tail begins so many records before the end of each partition.
 const RECENT: i64 = 20;

@@ -1,5 +1,7 @@
 //! Paints the screen: the cluster's totals, the tabs, a sheet, a status line and the keys.
 
+use klog_base::printable;
+use klog_console::output::count;
 use ratatui::Frame;
 use ratatui::layout::{Alignment, Constraint, Layout, Rect};
 use ratatui::style::{Color, Style};
@@ -11,8 +13,6 @@ use super::List;
 use super::figures::{Figures, HISTORY};
 use super::sheet::{Cell, Sheet, sparkline};
 use super::view::{Page, View};
-use crate::output::count;
-use klog_base::printable;
 
 /// Spaces between two columns.
 const GAP: usize = 2;

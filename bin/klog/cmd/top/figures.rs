@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use klog_base::printable;
 use klog_client::{Admin, Client, TopicDescription, Withheld};
+use klog_console::connect::explain;
 use klog_survey::lag::{self, Group, Total};
 use klog_survey::offsets::{self, Edge, Reading, Readings};
 use klog_survey::partitions::Lack;
@@ -14,7 +15,6 @@ use tokio::time::Instant;
 
 use super::last_records::LastRecords;
 use super::rows::{GroupRow, NodeTraffic, Progress, Rate, TopicRow};
-use crate::connect::explain;
 
 /// The longest sparkline.
 pub const HISTORY: usize = 120;

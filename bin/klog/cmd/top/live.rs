@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use klog_base::with_causes;
 use klog_client::Client;
+use klog_console::exit::{Ended, Kind};
 use ratatui::DefaultTerminal;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 use tokio::time::MissedTickBehavior;
@@ -17,7 +18,6 @@ use super::details::{self, News};
 use super::draw::Screen;
 use super::figures::{Figures, Sample, Sampler};
 use super::view::{Page, View};
-use crate::exit::{Ended, Kind};
 
 /// The alternate screen in raw mode. ratatui's own drop would panic if the terminal is gone.
 struct FullScreen(ManuallyDrop<DefaultTerminal>);

@@ -17,19 +17,19 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use klog_client::{Admin, Client, ClientConfig, Role};
+use klog_console::admin_args::{self, Common};
+use klog_console::connect::{self, Properties};
+use klog_console::exit::Ended;
+use klog_console::logging::{self, LogArgs, wants_progress};
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, note};
+use klog_console::signals::Signals;
+use klog_console::survey::with_spinner;
+use klog_console::values;
 use klog_survey::partitions::ids;
 
 use self::figures::{Figures, Sampler};
 use self::sheet::Listed;
-use crate::admin_args::{self, Common};
-use crate::connect::{self, Properties};
-use crate::exit::Ended;
-use crate::logging::{self, LogArgs, wants_progress};
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, note};
-use crate::signals::Signals;
-use crate::survey::with_spinner;
-use crate::values;
 
 /// A node that takes longer is shown as unreachable, unless --timeout allows more.
 const PATIENCE: Duration = Duration::from_secs(3);

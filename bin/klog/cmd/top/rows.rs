@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
+use klog_console::output::{Row, or_dash};
+use klog_console::values;
 use klog_survey::nodes::NodeRow;
 use serde::{Serialize, Serializer};
 use tokio::time::Instant;
 
 use super::sheet::{Cell, Listed, Order};
-use crate::output::{Row, or_dash};
-use crate::values;
 
 /// What is written per second; `None` before the second sample, or without an answer.
 #[derive(Serialize, Clone, Copy, Default, Debug, PartialEq)]

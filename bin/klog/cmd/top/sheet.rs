@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-use crate::output::size;
 use klog_base::{Order as _, printable};
+use klog_console::output::size;
 
 /// A value of a row; `None` if it is unknown.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,17 +3,17 @@
 use anyhow::Context as _;
 use klog_base::TopicName;
 use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
+use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
+use klog_console::connect::explain;
+use klog_console::exit::{Ended, Hint as _, usage};
+use klog_console::moves::resize;
+use klog_console::output::{Outcome, count, note};
+use klog_console::{cluster, config_keys, omissions, values};
 use klog_survey::settings;
 
 use super::change::TopicChange;
 use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
 use super::{explain_topic, untiering};
-use crate::admin_args::{Change, Common, Destroy, admin, can_ask};
-use crate::connect::explain;
-use crate::exit::{Ended, Hint as _, usage};
-use crate::moves::resize;
-use crate::output::{Outcome, count, note};
-use crate::{cluster, config_keys, omissions, values};
 
 /// Change the configs of a topic or its number of replicas, or add partitions
 #[derive(clap::Args, Debug)]

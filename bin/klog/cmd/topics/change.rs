@@ -3,7 +3,7 @@
 use klog_base::TopicName;
 use serde::Serialize;
 
-/// A change; [`crate::output::Outcome`] adds `dry_run`.
+/// A change; [`klog_console::output::Outcome`] adds `dry_run`.
 #[derive(Serialize)]
 pub struct TopicChange<'a> {
     pub topic: &'a str,

@@ -2,11 +2,11 @@
 
 use klog_base::TopicName;
 use klog_client::NewTopic;
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::cluster;
+use klog_console::values;
 
 use super::own_configs;
-use crate::admin_args::{Change, Common, admin};
-use crate::cluster;
-use crate::values;
 
 /// Create a topic with the partitions and configs of another one
 #[derive(clap::Args, Debug)]

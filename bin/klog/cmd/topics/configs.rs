@@ -3,13 +3,13 @@
 use klog_base::TopicName;
 use klog_client::{ConfigResource, ConfigSource};
 use klog_config::TOPIC_KEYS;
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::{Row, Rows, or_dash};
+use klog_console::values;
 use serde::Serialize;
 
 use super::explain_topic;
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::{Row, Rows, or_dash};
-use crate::values;
 
 /// Show the configs of a topic
 #[derive(clap::Args, Debug)]

@@ -2,13 +2,13 @@
 
 use klog_base::{ErrorCode, TopicName};
 use klog_client::{Admin, NewTopic};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::output::{ListFormat, Outcome};
+use klog_console::{config_keys, omissions, values};
 
 use super::change::TopicChange;
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::output::{ListFormat, Outcome};
-use crate::{config_keys, omissions, values};
 
 /// Create topics
 #[derive(clap::Args, Debug)]

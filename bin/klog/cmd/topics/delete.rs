@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, ClientError, TopicListing, Withheld};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::Outcome;
 
 use super::change::TopicChange;
 use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
-use crate::admin_args::{Common, Destroy, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Delete topics with all their records
 ///

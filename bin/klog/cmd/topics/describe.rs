@@ -6,17 +6,17 @@ use std::time::Duration;
 use klog_base::{Order as _, TopicName};
 use klog_client::{Admin, ConfigEntry, PartitionDescription, TopicDescription};
 use klog_config::REMOTE_STORAGE_ENABLE;
+use klog_console::admin_args::{Common, admin};
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::connect::explain;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, Stdout, items, local_time, note, or_dash};
 use klog_survey::PATIENCE;
 use klog_survey::activity::{self, Readers};
 use serde::Serialize;
 
 use super::matching::{NameOrPattern, Purpose, name_or_pattern, resolve};
 use super::{known_id, none_seen, own_configs};
-use crate::admin_args::{Common, admin};
-use crate::cluster::{self, Offsets, Partition};
-use crate::connect::explain;
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, Stdout, items, local_time, note, or_dash};
 
 /// Show the configs, partitions and readers of topics
 #[derive(clap::Args, Debug)]

@@ -1,14 +1,14 @@
 //! `klog topics list`
 
+use klog_base::Order as _;
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::{Row, Rows, or_dash};
+use klog_console::values;
 use regex::Regex;
 use serde::Serialize;
 
 use super::{known_id, none_seen};
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::{Row, Rows, or_dash};
-use crate::values;
-use klog_base::Order as _;
 
 /// List topics
 #[derive(clap::Args, Debug)]

@@ -2,11 +2,10 @@
 
 use klog_base::TopicName;
 use klog_client::Admin;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::{hidden, omissions, values};
 use klog_mirror::TopicPattern;
-
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::{hidden, omissions, values};
 
 #[derive(Clone, Debug)]
 pub enum NameOrPattern {

@@ -19,10 +19,9 @@ mod untiering;
 use clap::Subcommand;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
-
-use crate::admin_args;
-use crate::connect::explain;
-use crate::logging::LogArgs;
+use klog_console::admin_args;
+use klog_console::connect::explain;
+use klog_console::logging::LogArgs;
 
 /// List, create, describe, change and delete topics
 #[derive(clap::Args, Debug)]
@@ -85,7 +84,7 @@ async fn none_seen(admin: &Admin) -> anyhow::Result<String> {
     if admin.sees_all_topics().await.map_err(explain)? {
         return Ok("no topics yet: `klog topics create NAME` creates one".to_owned());
     }
-    let hint = crate::connect::Login::current().grant("describe", "topic:TOPIC");
+    let hint = klog_console::connect::Login::current().grant("describe", "topic:TOPIC");
     Ok(format!("no topics that you may see: {hint}"))
 }
 

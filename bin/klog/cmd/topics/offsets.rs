@@ -2,12 +2,11 @@
 
 use klog_base::TopicName;
 use klog_client::{Isolation, OffsetSpec};
+use klog_console::admin_args::{Common, admin};
+use klog_console::cluster::{self, partitions_of};
+use klog_console::output::{Row, Rows, or_dash};
+use klog_console::values::{self, StartPosition};
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::cluster::{self, partitions_of};
-use crate::output::{Row, Rows, or_dash};
-use crate::values::{self, StartPosition};
 
 /// Show the offsets of a topic at its start, its end or a time
 #[derive(clap::Args, Debug)]

@@ -6,19 +6,18 @@ use std::sync::Arc;
 use anyhow::{Context as _, anyhow};
 use klog_base::{TopicName, quoted};
 use klog_config::BucketUrl;
+use klog_console::admin_args::Change;
+use klog_console::bucket::BucketArgs;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{message, note, size};
+use klog_console::values;
 use klog_log::{
     FileCache, LogDir, LogDirError, MetaPropertiesFile, PartitionFolder, read_meta_properties,
 };
 use klog_os::Os;
 use klog_remote::Recall;
 use klog_remote::catalog::{cluster_folder, topic_folder};
-
-use crate::admin_args::Change;
-use crate::bucket::BucketArgs;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{message, note, size};
-use crate::values;
 
 /// Copy a tiered topic's older records from the bucket back to the disk of a stopped node
 ///

@@ -4,17 +4,16 @@ use anyhow::anyhow;
 use klog_base::{TopicName, quoted};
 use klog_client::{Admin, Role};
 use klog_config::BucketUrl;
+use klog_console::admin_args::{Change, Common};
+use klog_console::bucket::BucketArgs;
+use klog_console::connect::{Properties, connect, explain};
+use klog_console::exit::advise;
+use klog_console::output::{Outcome, count, local_time, note};
+use klog_console::{cluster, omissions, values};
 use klog_restore::{
     Restore, RestoreError, RestoreNote, RestoreOptions, RestoredPartition, RestoredTopic,
     ServeFault,
 };
-
-use crate::admin_args::{Change, Common};
-use crate::bucket::BucketArgs;
-use crate::connect::{Properties, connect, explain};
-use crate::exit::advise;
-use crate::output::{Outcome, count, local_time, note};
-use crate::{cluster, omissions, values};
 
 /// Bring tiered topics from a bucket into this cluster
 ///

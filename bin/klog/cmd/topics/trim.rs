@@ -2,15 +2,15 @@
 
 use klog_base::TopicName;
 use klog_client::{Admin, ConfigResource, Isolation, OffsetSpec};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::cluster::{self, Offsets, partitions_of};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{Outcome, count, local_time, note};
+use klog_console::values::{self, TimeSpec, TrimPosition};
 
 use super::change::TopicChange;
-use crate::admin_args::{Common, Destroy, admin};
-use crate::cluster::{self, Offsets, partitions_of};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{Outcome, count, local_time, note};
-use crate::values::{self, TimeSpec, TrimPosition};
 
 /// Delete the oldest records of a topic
 #[derive(clap::Args, Debug)]

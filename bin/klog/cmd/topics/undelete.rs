@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 use anyhow::anyhow;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, DeletedTopic, Trash};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::output::{Outcome, Row, Rows, count, local_time, note};
+use klog_console::values;
 use serde::Serialize;
 
 use super::change::TopicChange;
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::output::{Outcome, Row, Rows, count, local_time, note};
-use crate::values;
 
 /// The longest wait for the markers of transactions.
 const MARKERS: Duration = Duration::from_secs(3);

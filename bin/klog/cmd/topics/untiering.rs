@@ -3,10 +3,9 @@
 use anyhow::{Context as _, anyhow};
 use klog_base::TopicName;
 use klog_client::{Admin, ConfigResource, Isolation, OffsetSpec};
-
-use crate::cluster;
-use crate::connect::explain;
-use crate::exit::advise;
+use klog_console::cluster;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
 
 const ENABLE: &str = "remote.storage.enable";
 

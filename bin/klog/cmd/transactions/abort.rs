@@ -4,16 +4,16 @@ use anyhow::Context as _;
 use klog_base::quoted;
 use klog_base::{ErrorCode, Millis, TopicName};
 use klog_client::{Admin, OpenTransaction, TransactionFilter};
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::cluster;
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::Outcome;
+use klog_console::values;
 
 use super::change::TransactionChange;
 use super::describe::missing;
-use crate::admin_args::{Common, Destroy, admin};
-use crate::cluster;
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::Outcome;
-use crate::values;
 
 /// Abort open transactions, by their id, or a hanging one by its partition
 ///

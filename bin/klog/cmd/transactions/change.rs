@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-/// An aborted transaction; [`crate::output::Outcome`] adds `dry_run`. It is named by its
+/// An aborted transaction; [`klog_console::output::Outcome`] adds `dry_run`. It is named by its
 /// transactional id, or by its partition and producer.
 #[derive(Default, Serialize)]
 pub struct TransactionChange<'a> {

@@ -2,14 +2,13 @@
 
 use klog_base::{ErrorCode, Millis};
 use klog_client::TransactionDescription;
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{Partitions, Row, Rows, by_topic, in_short, or_dash};
+use klog_console::values;
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{Partitions, Row, Rows, by_topic, in_short, or_dash};
-use crate::values;
 
 /// Show the state, age and partitions of transactions
 #[derive(clap::Args, Debug)]

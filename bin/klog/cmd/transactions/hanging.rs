@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use klog_base::{Millis, TopicName};
 use klog_client::{Admin, OpenTransaction};
+use klog_console::admin_args::{Common, admin};
+use klog_console::cluster::{self, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::hints::ClusterOptions;
+use klog_console::output::{ListFormat, Row, Rows, message, or_dash};
+use klog_console::{hidden, values};
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::cluster::{self, Partition};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::hints::ClusterOptions;
-use crate::output::{ListFormat, Row, Rows, message, or_dash};
-use crate::{hidden, values};
 
 /// Find hanging transactions, which block consumers forever
 ///

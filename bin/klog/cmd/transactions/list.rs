@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use klog_client::{TransactionFilter, TransactionListing, TransactionState};
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::{Row, Rows};
+use klog_console::values;
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::{Row, Rows};
-use crate::values;
 
 /// List transactional ids
 #[derive(clap::Args, Debug)]
@@ -87,7 +86,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let mut rows = Rows::new(args.common.format);
     let filtered = filter != TransactionFilter::default();
     let all = admin.list_transactions(&filter).await.map_err(explain)?;
-    let may_be_hidden = all.is_empty() && crate::cluster::is_restricted(&admin).await;
+    let may_be_hidden = all.is_empty() && klog_console::cluster::is_restricted(&admin).await;
     for listed in all {
         rows.push(ListedId::from(listed))?;
     }

@@ -7,9 +7,8 @@ mod hanging;
 mod list;
 
 use clap::Subcommand;
-
-use crate::admin_args;
-use crate::logging::LogArgs;
+use klog_console::admin_args;
+use klog_console::logging::LogArgs;
 
 /// List, describe and abort transactions, and find hanging ones
 #[derive(clap::Args, Debug)]

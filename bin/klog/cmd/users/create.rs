@@ -8,15 +8,15 @@ use klog_auth::{
 };
 use klog_base::{Order as _, Secret};
 use klog_client::{SaslMechanism, ScramUser};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::output::Outcome;
 use klog_image::scram_record;
 use klog_os::Os;
 use klog_quorum::{FirstUsersError, add_first_users};
 
 use super::{MECHANISMS, UserChange, mechanism, password};
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::output::Outcome;
 
 /// The data directory of `klog serve` without options.
 const DATA: &str = "./klog-data";

@@ -1,13 +1,13 @@
 //! `klog users delete`
 
 use klog_client::ScramUser;
+use klog_console::admin_args::{Common, Destroy, admin};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::Outcome;
 
 use super::UserChange;
-use crate::admin_args::{Common, Destroy, admin};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::Outcome;
 
 /// Delete users; their open connections remain
 #[derive(clap::Args, Debug)]

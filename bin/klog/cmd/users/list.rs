@@ -1,10 +1,9 @@
 //! `klog users list`
 
+use klog_console::admin_args::{Common, admin};
+use klog_console::connect::explain;
+use klog_console::output::{Row, Rows};
 use serde::Serialize;
-
-use crate::admin_args::{Common, admin};
-use crate::connect::explain;
-use crate::output::{Row, Rows};
 
 /// List the users that log in with SCRAM
 ///

@@ -7,10 +7,9 @@ mod password;
 
 use clap::Subcommand;
 use klog_client::SaslMechanism;
+use klog_console::admin_args;
+use klog_console::logging::LogArgs;
 use serde::Serialize;
-
-use crate::admin_args;
-use crate::logging::LogArgs;
 
 /// List, create and delete the users that log in with SCRAM
 #[derive(clap::Args, Debug)]

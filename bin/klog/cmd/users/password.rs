@@ -5,9 +5,8 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use klog_base::Secret;
+use klog_console::exit::{advise, usage};
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
-
-use crate::exit::{advise, usage};
 
 /// A longer first line is no password.
 const MAX_BYTES: u64 = 4096;

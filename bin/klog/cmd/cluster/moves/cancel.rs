@@ -2,14 +2,14 @@
 
 use klog_base::TopicName;
 use klog_client::{Admin, Reassignment};
+use klog_console::connect::explain;
+use klog_console::moves::{explain_move, release_leftovers};
+use klog_console::omissions;
+use klog_console::output::{Outcome, note};
 use klog_placement::{Cancellation, running_moves};
 use serde::Serialize;
 
 use super::MoveOptions;
-use crate::connect::explain;
-use crate::moves::{explain_move, release_leftovers};
-use crate::omissions;
-use crate::output::{Outcome, note};
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
 #[derive(Serialize)]

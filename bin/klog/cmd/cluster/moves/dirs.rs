@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use klog_client::Admin;
+use klog_console::connect::explain;
+use klog_console::moves::{STALL_LIMIT, report_failures, stalled};
+use klog_console::output::{Progress, Row, Rows, count, note, size};
 use klog_placement::{DirMove, DirMoves};
 use serde::Serialize;
 
 use super::MoveOptions;
-use crate::connect::explain;
-use crate::moves::{STALL_LIMIT, report_failures, stalled};
-use crate::output::{Progress, Row, Rows, count, note, size};
 
 #[derive(Serialize)]
 struct DirMoveRow {

@@ -1,14 +1,14 @@
 //! `klog cluster drain`
 
 use klog_client::{Admin, Reassignment};
+use klog_console::admin_args::admin;
+use klog_console::exit::advise;
+use klog_console::logging::LogArgs;
+use klog_console::moves::explain_move;
+use klog_console::output::{count, note};
 use klog_placement::{Inventory, MoveError, MovePlan};
 
 use super::{MoveOptions, cancel};
-use crate::admin_args::admin;
-use crate::exit::advise;
-use crate::logging::LogArgs;
-use crate::moves::explain_move;
-use crate::output::{count, note};
 
 /// Move all replicas off a node, so that it can be removed
 ///

@@ -11,10 +11,10 @@ pub use self::drain::{Args as DrainArgs, run as drain};
 pub use self::rebalance::{Args as RebalanceArgs, run as rebalance};
 pub use self::remove::{Args as RemoveArgs, run as remove};
 pub use self::topic::{Args as MoveArgs, run as move_topic};
-use crate::admin_args::{Change, Common};
-use crate::logging::{LogArgs, wants_progress};
-use crate::moves::MoveCommand;
-use crate::values;
+use klog_console::admin_args::{Change, Common};
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::moves::MoveCommand;
+use klog_console::values;
 
 /// Options of all these commands.
 #[derive(clap::Args, Debug)]

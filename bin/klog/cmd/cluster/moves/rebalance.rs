@@ -1,13 +1,13 @@
 //! `klog cluster rebalance`
 
+use klog_console::admin_args::admin;
+use klog_console::connect::explain;
+use klog_console::logging::LogArgs;
+use klog_console::moves::explain_move;
+use klog_console::output::note;
 use klog_placement::{Inventory, MovePlan};
 
 use super::{MoveOptions, cancel};
-use crate::admin_args::admin;
-use crate::connect::explain;
-use crate::logging::LogArgs;
-use crate::moves::explain_move;
-use crate::output::note;
 
 /// Spread replicas, preferred leaders and bytes evenly over nodes and racks
 ///

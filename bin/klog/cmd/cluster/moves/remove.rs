@@ -1,16 +1,16 @@
 //! `klog cluster remove`
 
 use klog_client::{Admin, ConfigResource};
+use klog_console::admin_args::admin;
+use klog_console::connect::explain;
+use klog_console::logging::LogArgs;
+use klog_console::moves::explain_move;
+use klog_console::output::{message, note};
 use klog_placement::{Inventory, MovePlan, Removal};
 use klog_survey::settings;
 
 use super::{MoveOptions, cancel};
-use crate::admin_args::admin;
 use crate::cmd::cluster::quorum;
-use crate::connect::explain;
-use crate::logging::LogArgs;
-use crate::moves::explain_move;
-use crate::output::{message, note};
 
 /// Remove a node from the cluster, whether it runs or not
 ///

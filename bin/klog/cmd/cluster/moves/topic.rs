@@ -3,17 +3,17 @@
 use std::path::PathBuf;
 
 use klog_base::Order as _;
+use klog_console::admin_args::admin;
+use klog_console::connect::explain;
+use klog_console::exit::usage;
+use klog_console::logging::{LogArgs, wants_progress};
+use klog_console::moves::explain_move;
+use klog_console::output::note;
+use klog_console::selection::{Selected, selected};
 use klog_placement::{Inventory, MovePlan, plan_dir_moves};
 use klog_survey::lookup;
 
 use super::{MoveOptions, cancel, dirs};
-use crate::admin_args::admin;
-use crate::connect::explain;
-use crate::exit::usage;
-use crate::logging::{LogArgs, wants_progress};
-use crate::moves::explain_move;
-use crate::output::note;
-use crate::selection::{Selected, selected};
 
 /// Move the replicas of a topic to other nodes, or to other disks of their nodes
 ///

@@ -4,15 +4,15 @@ use anyhow::Context as _;
 use klog_client::{
     Admin, ClientError, ConnectionError, QuorumDescription, QuorumEndpoint, QuorumReplica,
 };
+use klog_console::connect::explain;
+use klog_console::exit::{Hint as _, advise};
+use klog_console::output::{ListFormat, Outcome};
+use klog_console::values;
 use klog_survey::stopping;
 use serde::Serialize;
 
 use super::describe;
 use crate::cmd::cluster::address;
-use crate::connect::explain;
-use crate::exit::{Hint as _, advise};
-use crate::output::{ListFormat, Outcome};
-use crate::values;
 
 /// A controller, as the user names it.
 #[derive(Clone, Debug, PartialEq, Eq)]

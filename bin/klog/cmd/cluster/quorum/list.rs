@@ -1,10 +1,10 @@
 //! The nodes that read the metadata log.
 
 use klog_client::{Admin, QuorumDescription, QuorumReplica};
+use klog_console::output::{ListFormat, Row, Rows, local_time, or_dash};
 use serde::Serialize;
 
 use crate::cmd::cluster::address;
-use crate::output::{ListFormat, Row, Rows, local_time, or_dash};
 
 #[derive(Serialize)]
 struct Reader {

@@ -7,11 +7,11 @@ pub use self::change::removable;
 
 use clap::ValueEnum;
 use klog_client::{Admin, ClientError, ConnectionError, QuorumDescription};
+use klog_console::admin_args::{Change, Common, admin};
+use klog_console::connect::explain;
+use klog_console::exit::{Hint as _, advise, usage};
 
 use self::change::Voter;
-use crate::admin_args::{Change, Common, admin};
-use crate::connect::explain;
-use crate::exit::{Hint as _, advise, usage};
 
 /// Show the controllers; add or remove one
 ///

@@ -14,11 +14,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use klog_console::exit::Ended;
 use parking_lot::{Condvar, Mutex};
-use tokio::sync::Notify;
-
-use crate::exit::Ended;
 pub use stdio::{is_closed, is_full};
+use tokio::sync::Notify;
 use writer::Writer;
 
 /// More waiting records or bytes than these stop the reading.

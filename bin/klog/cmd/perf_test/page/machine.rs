@@ -12,7 +12,7 @@ pub fn describe() -> Vec<(String, String)> {
         ("klog", Some(env!("CARGO_PKG_VERSION").to_owned())),
         ("processor", processor),
         ("cores", cores),
-        ("memory", memory.map(crate::output::size)),
+        ("memory", memory.map(klog_console::output::size)),
         ("kernel", kernel.map(|text| format!("Linux {}", text.trim()))),
     ];
     known.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()

@@ -5,12 +5,11 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use klog_console::output::Stdout;
 use klog_startup::joining::local::{config_file, log_dir};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, ChildStderr, Command};
 use tokio::sync::{mpsc, watch};
-
-use crate::output::Stdout;
 
 /// The pause before a node is started again.
 const RESTART: Duration = Duration::from_secs(1);
