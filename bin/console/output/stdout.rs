@@ -31,6 +31,7 @@ impl Stdout {
     }
 
     /// An empty buffer.
+    #[allow(clippy::new_without_default, reason = "it opens a file descriptor")]
     pub fn new() -> Stdout {
         let own = std::io::stdout().as_fd().try_clone_to_owned();
         Stdout {

@@ -128,19 +128,24 @@ fn word_and_style(severity: Severity) -> (&'static str, Style) {
     }
 }
 
-impl Row for Finding {
+#[derive(serde::Serialize)]
+#[serde(transparent)]
+struct FindingRow<'a>(&'a Finding);
+
+impl Row for FindingRow<'_> {
     const HEADER: &'static [&'static str] = &["severity", "check", "problem", "cause", "command"];
 
     fn cells(&self) -> Vec<String> {
-        let (severity, _) = word_and_style(self.severity);
-        [severity, self.check, &self.problem, &self.cause, &self.command].map(str::to_owned).into()
+        let Finding { severity, check, problem, cause, command, .. } = self.0;
+        let (severity, _) = word_and_style(*severity);
+        [severity, check, problem, cause, command].map(str::to_owned).into()
     }
 }
 
 fn print(findings: &[Finding], format: ListFormat) -> anyhow::Result<()> {
     if format != ListFormat::Table {
         let mut rows = Rows::new(format);
-        findings.iter().cloned().try_for_each(|finding| rows.push(finding))?;
+        findings.iter().try_for_each(|finding| rows.push(FindingRow(finding)))?;
         return rows.finish();
     }
     let is_coloured =

@@ -25,7 +25,7 @@ pub enum RestoreError {
     #[error("topic {topic} already exists, without the offsets of these groups: {groups}")]
     ExistsWithoutGroups { topic: TopicName, groups: String },
     #[error("{topic}-{partition} may lack uploaded records")]
-    OutdatedManifest { topic: String, partition: i32, url: String, source: RemoteError },
+    OutdatedManifest { topic: String, partition: i32, url: String, source: Box<RemoteError> },
     #[error("the bucket lacks the objects of {topic}-{partition} for the offsets {offsets}")]
     MissingObjects { topic: TopicName, partition: i32, offsets: String, url: String },
     #[error("cannot copy topic {topic}")]
@@ -37,11 +37,11 @@ pub enum RestoreError {
     #[error(
         "topic {topic} is created, but its brokers do not read the bucket yet; their logs say why"
     )]
-    Unserved { topic: TopicName, source: ServeFault },
+    Unserved { topic: TopicName, source: Box<ServeFault> },
     #[error("cannot restore the offsets of some groups")]
     DamagedOffsets(#[source] RemoteError),
     #[error("cannot restore group {group} in topic {topic}: {offsets}")]
-    Group { group: String, topic: TopicName, offsets: String, source: ClientError },
+    Group { group: String, topic: TopicName, offsets: String, source: Box<ClientError> },
 }
 
 /// The sign that the brokers do not serve a restored topic.

@@ -219,7 +219,7 @@ impl Restore {
                         topic: topic.document.name.clone(),
                         partition,
                         url: topic.folder.url().to_string(),
-                        source,
+                        source: Box::new(source),
                     })
                 }
                 checked => checked?,
@@ -305,7 +305,7 @@ impl Restore {
         }
         let mut served = Ok(());
         if !dry_run {
-            served = self.until_served(&name, &partitions).await;
+            served = self.until_served(&name, &partitions).await.map_err(Box::new);
         }
         let mut groups: BTreeMap<&str, GroupOffsets> = BTreeMap::new();
         for GroupOffset { group, partition, offset, metadata, .. } in offsets {
@@ -339,7 +339,7 @@ impl Restore {
                         group: group.to_owned(),
                         topic: name.clone(),
                         offsets: Vec::from_iter(lines).join(", "),
-                        source,
+                        source: Box::new(source),
                     });
                 }
             }

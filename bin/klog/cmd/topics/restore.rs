@@ -119,12 +119,12 @@ fn explain_restore(error: RestoreError) -> anyhow::Error {
     let hint = match &error {
         RestoreError::Client(source) => return explain(source.clone()),
         RestoreError::Refused { source, .. } => return explain(source.clone()).context(failed),
-        RestoreError::Unserved { source: ServeFault::Offsets(source), .. } => {
+        RestoreError::Unserved { source, .. } if let ServeFault::Offsets(source) = &**source => {
             return cluster::explain_offsets(source.clone()).context(failed);
         }
         RestoreError::Group { source, .. } => {
             let hint = "stop its members; `klog groups reset` then sets the offsets";
-            return advise(explain(source.clone()).context(failed), hint);
+            return advise(explain(source.as_ref().clone()).context(failed), hint);
         }
         RestoreError::NotFound { from, .. } => format!(
             "`klog dump-segment {}` lists the topics; `klog topics undelete` brings back those of this cluster",
