@@ -2,11 +2,11 @@
 //! that compaction has emptied. Without it the log would have a gap, and recovery after a crash
 //! would cut the log there.
 
-use klog_record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
-use klog_record::{Attributes, BatchHeader, HEADER_LEN};
+use crate::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
+use crate::{Attributes, BatchHeader, HEADER_LEN};
 
 /// Returns a batch for offsets `first` to `last`, which must lie in one segment.
-pub(crate) fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
+pub fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN] {
     let mut header = BatchHeader {
         base_offset: first,
         batch_length: (HEADER_LEN - LOG_OVERHEAD) as i32,
@@ -30,7 +30,7 @@ pub(crate) fn filler_batch(first: i64, last: i64, epoch: i32) -> [u8; HEADER_LEN
 #[cfg(test)]
 mod tests {
     use super::*;
-    use klog_record::{Batch, records};
+    use crate::{Batch, records};
 
     #[test]
     fn filler_batch_is_valid_and_has_no_records() {

@@ -15,6 +15,7 @@ mod checksum;
 pub mod codec;
 pub mod control;
 mod error;
+mod filler_batch;
 mod filter;
 mod header;
 pub mod layout;
@@ -32,6 +33,7 @@ pub use builder::{BatchBuilder, BatchOptions, BatchProducer, BuildError};
 pub use checksum::Checksum;
 pub use codec::{Codec, CompressError, DecompressError, MAX_DECOMPRESSED_BYTES};
 pub use error::BatchError;
+pub use filler_batch::filler_batch;
 pub use filter::{
     FilterError, FilterOptions, FilteredBatch, filter_records, set_delete_horizon, without_records,
 };

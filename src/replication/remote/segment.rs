@@ -18,8 +18,7 @@ use klog_base::{Millis, Offset};
 use klog_log::file_names::LOG_SUFFIX;
 use klog_log::{Upload, file_name, snapshot_entries};
 use klog_os::{FileSlice, Os};
-use klog_record::layout::{ATTRIBUTES_AT, LOG_OVERHEAD};
-use klog_record::{Attributes, BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix};
+use klog_record::{BatchError, BatchHeader, Checksum, HEADER_LEN, Prefix, filler_batch};
 
 /// A block is smaller, or has one batch.
 pub const BLOCK_BYTES: usize = 4 << 20;
@@ -298,24 +297,8 @@ pub(super) async fn write_filler(
     newest_ms: i64,
 ) -> Result<Entry, RemoteError> {
     let (base, end) = (offsets.start.get(), offsets.end.get());
-    let mut header = BatchHeader {
-        base_offset: end - 1,
-        batch_length: (HEADER_LEN - LOG_OVERHEAD) as i32,
-        partition_leader_epoch: -1,
-        magic: 2,
-        crc: 0,
-        attributes: Attributes(0),
-        last_offset_delta: 0,
-        base_timestamp: -1,
-        max_timestamp: -1,
-        producer_id: -1,
-        producer_epoch: -1,
-        base_sequence: -1,
-        record_count: 0,
-    };
-    header.crc = crc32c::crc32c(&header.to_bytes()[ATTRIBUTES_AT..]);
-    let (bytes, name) =
-        (Bytes::copy_from_slice(&header.to_bytes()), new_name(base, os.random_id()));
+    let bytes = Bytes::copy_from_slice(&filler_batch(end - 1, end - 1, -1));
+    let name = new_name(base, os.random_id());
     let crc32c = crc32c::crc32c(&bytes);
     let block = BlockInfo { base, end, bytes: HEADER_LEN as u32, crc32c, max_timestamp: -1 };
     let index = SegmentIndex { name: name.clone(), blocks: vec![block], ..SegmentIndex::default() };

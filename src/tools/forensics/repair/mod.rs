@@ -8,7 +8,6 @@
 mod checkpoints;
 mod deferred_sync;
 mod file_copy;
-mod filler_batch;
 mod header_recovery;
 mod in_place;
 mod partition_copy;

@@ -4,7 +4,6 @@ use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::filler_batch::filler_batch;
 use super::header_recovery::recover_batch;
 use super::{Change, LostOffsets};
 use crate::offset_order::{OrderedScan, Placement, SegmentBounds};
@@ -13,6 +12,7 @@ use klog_base::Offset;
 use klog_log::{LeaderEpochs, StorageError};
 use klog_os::DiskFile;
 use klog_record::BatchHeader;
+use klog_record::filler_batch;
 use klog_record::layout::{CRC_AT, LEADER_EPOCH_AT};
 
 /// Bytes per read.
