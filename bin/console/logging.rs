@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::io::IsTerminal as _;
 
 use clap::{ArgAction, Args, ValueEnum};
-use klog_base::shortened;
+use klog_base::{printable, shortened};
 use klog_startup::{Loggers, ROOT_LOGGER};
 use tracing::Subscriber;
 use tracing::field::Field;
@@ -19,7 +19,6 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{fmt, reload};
 
 use crate::output::{self, LogWriter};
-use klog_base::printable;
 
 /// Options of all commands.
 #[derive(Args, Debug, Clone)]

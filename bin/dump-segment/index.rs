@@ -14,10 +14,9 @@ use klog_log::{IndexEntry, OffsetEntry, TimeEntry, TxnIndexEntry};
 use klog_os::{OpenMode, Os};
 use serde::Serialize;
 
-use super::Args;
 use super::file_listing::FileListing;
-use super::sources;
 use super::verify::threads;
+use super::{Args, sources};
 
 /// Shows all index files at the given paths.
 pub fn run(args: &Args, log: &LogArgs) -> anyhow::Result<()> {

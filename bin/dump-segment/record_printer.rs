@@ -5,9 +5,8 @@ use std::path::Path;
 use klog_console::output::{ListFormat, Stdout, aligned, local_time};
 use klog_forensics::decode::{InternalTopic, Secrets, write_control};
 use klog_record::{AnyBatch, Record};
-use klog_text::Decoded;
-use klog_text::RecordView;
 use klog_text::json_out::{number, string, write_content, write_headers, write_place};
+use klog_text::{Decoded, RecordView};
 
 /// Topic and partition of a record.
 pub struct RecordOrigin<'a> {

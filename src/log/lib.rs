@@ -92,8 +92,7 @@ pub use tiering::{BUCKET_MARK, Upload};
 pub use truncation_count::SeenTruncations;
 
 use dir::DirCheckpoints;
-use klog_base::Millis;
-use klog_base::{Offset, TopicPartition};
+use klog_base::{Millis, Offset, TopicPartition};
 use klog_config::TopicConfig;
 use klog_os::{Disk, Os};
 use producer::{UnsettledMarkers, VerificationStates};

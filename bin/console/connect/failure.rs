@@ -9,8 +9,7 @@ use klog_client::{
     TransactionError, Withheld,
 };
 
-use super::Login;
-use super::{connected_servers, permissions};
+use super::{Login, connected_servers, permissions};
 use crate::exit::advise;
 use crate::hints::ClusterOptions;
 use crate::output::with_times;

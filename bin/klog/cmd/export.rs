@@ -3,15 +3,13 @@
 use anyhow::anyhow;
 use klog_apply::{Export, Omission, Selection, TopicScope, Unreadable};
 use klog_client::Admin;
-use klog_console::admin_args;
 use klog_console::client_args::ClientArgs;
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::logging::{LogArgs, wants_progress};
-use klog_console::omissions;
 use klog_console::output::{Stdout, note};
 use klog_console::survey::with_spinner;
-use klog_console::values;
+use klog_console::{admin_args, omissions, values};
 
 /// Print topics, ACLs, quotas and configs as a file for `apply`
 ///

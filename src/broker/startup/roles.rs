@@ -7,15 +7,14 @@
 use std::sync::Arc;
 
 use super::branches::Branch;
-use super::copies;
 use super::log_dirs::{self, OpenedDirs};
 use super::own_broker::register_own;
 use super::quorum_membership::QuorumMembership;
 use super::retirement::{require_member, retire, until_controller_has_id};
 use super::sockets::Sockets;
 use super::start_error::StartError;
-use super::takeover;
 use super::waiting::Waiting;
+use super::{copies, takeover};
 use klog_base::{Protection, with_causes};
 use klog_config::{BrokerConfig, ClusterConfig, Topology};
 use klog_connections::{NodeLinks, SaslListeners, endpoints};

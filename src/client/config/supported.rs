@@ -3,9 +3,8 @@
 
 use super::oauth::OAUTH;
 use super::security::{Part, SECURITY, SetSecurity};
-use super::servers;
 use super::value::{self, Expected};
-use super::{Acks, ClientConfig, Compression, ConsumerConfig, ProducerConfig, Role};
+use super::{Acks, ClientConfig, Compression, ConsumerConfig, ProducerConfig, Role, servers};
 use crate::partitioner;
 
 /// The setting that a property changes.

@@ -2,8 +2,7 @@
 //! programs that do not poll. Checks that no partition has two owners, and that finally every
 //! partition has one.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rand::rngs::StdRng;

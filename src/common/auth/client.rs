@@ -1,8 +1,7 @@
 //! The client's side of a login.
 
-use super::SaslMechanism;
-use super::oauthbearer;
 use super::scram::{Hash, ScramClient};
+use super::{SaslMechanism, oauthbearer};
 use klog_base::Secret;
 
 /// The credentials of a client.

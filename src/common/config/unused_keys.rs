@@ -1,15 +1,14 @@
 //! Checks entries whose keys klog does not use: some have no effect, klog refuses others, and some
 //! are unknown.
 
-use super::Source;
 use super::broker::BrokerConfig;
 use super::broker_values::SYNONYMS;
 use super::kafka_broker_keys::kafka_broker_key;
 use super::load::{Entry, is_quoted};
-use super::prefix;
 use super::refused_keys::{self, Class};
 use super::topic_keys::broker_key;
 use super::value::{InvalidValue, nearest, typo_of};
+use super::{Source, prefix};
 
 /// Whether an accepted key belongs to Kafka.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,11 +1,10 @@
 //! The tokens of a client: from the issuer's token endpoint by client credentials (RFC 6749), or from
 //! a file that another program renews.
 
-use std::fmt;
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fmt, io};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

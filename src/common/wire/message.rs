@@ -1,13 +1,12 @@
 //! Traits of the declared structures: [`Fields`] for all, [`Request`] for requests.
 
-use bytes::Bytes;
+use bytes::{BufMut, Bytes};
 
 use super::encoder::Encoder;
 use super::error::{DecodeError, EncodeError, Fault, LocatedFault};
 use super::input::Input;
 use super::schema::{Api, Schema};
 use super::value::{GetError, Nullable, PutError, Value, Wire};
-use bytes::BufMut;
 
 /// A structure declared by [`message!`](super::macros).
 pub trait Fields: Sized + Default + Clone + PartialEq + std::fmt::Debug {

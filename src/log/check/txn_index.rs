@@ -13,12 +13,9 @@ use super::{CheckKind, CheckOutcome, Interrupt, SegmentCheck};
 use crate::Log;
 use crate::error::{ReadError, StorageError};
 use crate::file_names::{PRODUCER_SNAPSHOT_SUFFIX, path_in};
-use crate::index::Index;
-use crate::index::{TxnIndexEntry, are_sound};
-use crate::producer::ProducerStates;
-use crate::producer::snapshot;
-use crate::scan::HeaderScan;
-use crate::scan::{ChecksumScan, ScanError};
+use crate::index::{Index, TxnIndexEntry, are_sound};
+use crate::producer::{ProducerStates, snapshot};
+use crate::scan::{ChecksumScan, HeaderScan, ScanError};
 
 /// The content of a transaction index, to be compared with the batches of its segment.
 #[derive(Clone, Debug)]

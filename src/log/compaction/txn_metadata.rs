@@ -5,8 +5,7 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::index::{AbortedTxn, TxnIndexEntry};
-use crate::producer::ProducerStates;
-use crate::producer::TxnMarker;
+use crate::producer::{ProducerStates, TxnMarker};
 use klog_record::{Batch, BatchHeader};
 
 /// The aborted transactions in the compacted range, by producer, in order of offset.

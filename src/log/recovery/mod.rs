@@ -13,8 +13,6 @@ mod truncate;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::Log;
-use crate::compaction;
 use crate::error::{OpenError, StorageError};
 use crate::file_cache::FileCache;
 use crate::file_names::{
@@ -26,6 +24,7 @@ use crate::producer::{ProducerStates, UnsettledMarkers, VerificationStates};
 use crate::segment::Segment;
 use crate::truncation_count::TruncationCount;
 use crate::unsynced_names::UnsyncedNames;
+use crate::{Log, compaction};
 use klog_base::{Offset, Order as _, TopicPartition};
 use klog_config::TopicConfig;
 use klog_os::Os;

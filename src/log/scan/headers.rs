@@ -3,8 +3,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::FileBatch;
-use super::TxnMarker;
+use super::{FileBatch, TxnMarker};
 use crate::error::{ReadError, StorageError};
 use klog_os::{DiskFile, FileSlice};
 use klog_record::{Batch, BatchHeader, HEADER_LEN, Prefix};

@@ -1,11 +1,10 @@
 //! AssignReplicasToDirs: a broker reports the log directories of its replicas (KIP-858).
 
-use super::MetadataRecord;
 use super::command::Refused;
 use super::image::{Image, Topic};
-use super::partitions;
 use super::registrations::{Change, LOST, change_partition, default_dir, may_lead, registered};
 use super::transition::{Rules, Transition};
+use super::{MetadataRecord, partitions};
 use klog_base::{ErrorCode, TopicId};
 use klog_wire::assign_replicas_to_dirs::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, DirectoryData, PartitionData,

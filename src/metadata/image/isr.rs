@@ -1,12 +1,11 @@
 //! AlterPartition: a leader changes the in-sync replicas of its partitions.
 
-use super::MetadataRecord;
 use super::command::Refused;
 use super::image::{Image, Topic};
-use super::partitions;
 use super::records::topics::PartitionRecord;
 use super::registrations::{default_dir, is_active, may_lead, registered};
 use super::transition::{Election, Rules, Transition};
+use super::{MetadataRecord, partitions};
 use klog_base::ErrorCode;
 use klog_wire::alter_partition::request::PartitionData as Wanted;
 use klog_wire::alter_partition::{

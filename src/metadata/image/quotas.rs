@@ -8,8 +8,7 @@ use bytestring::ByteString;
 use super::command::{Refused, refuse};
 use super::records::security::{ClientQuotaRecord, EntityData};
 use super::{Image, MetadataRecord};
-use klog_base::shortened;
-use klog_base::{ErrorCode, Order as _};
+use klog_base::{ErrorCode, Order as _, shortened};
 use klog_quota::{QuotaEntity, QuotaKey, QuotaLimits};
 use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, OpData, response,

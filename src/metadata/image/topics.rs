@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::MetadataRecord;
 use super::command::{Refused, refuse};
 use super::directories::{DirLoad, DirPicker};
 use super::image::{ConfigResource, Image, config_record};
 use super::placement::Placement;
 use super::records::topics::{PartitionRecord, RemoveTopicRecord, TopicRecord};
 use super::registrations::is_active;
-use super::tiering;
 use super::trash::{self, TrashTime};
+use super::{MetadataRecord, tiering};
 use klog_base::{ErrorCode, Order as _, TopicId, TopicName};
 use klog_config::{REMOTE_STORAGE_ENABLE, RESTORE_FROM};
 

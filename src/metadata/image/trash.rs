@@ -5,14 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use super::MetadataRecord;
 use super::command::{Refused, refuse};
 use super::configs::{ConfigChange, change_configs};
 use super::features::node_without;
 use super::image::{ConfigResource, Image, ResourceKind, Topic, config_record};
 use super::records::topics::{PartitionRecord, TopicRecord};
 use super::registrations::is_active;
-use super::tiering;
+use super::{MetadataRecord, tiering};
 use klog_base::{ErrorCode, Millis, TopicId, TopicName};
 use klog_config::{BrokerConfig, REMOTE_STORAGE_ENABLE};
 

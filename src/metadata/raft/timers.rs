@@ -3,8 +3,7 @@
 
 use super::messages::{Address, Fetch, FetchSnapshot, NodeId, Request, Vote};
 use super::role::Role;
-use super::voters;
-use super::{Effect, Raft};
+use super::{Effect, Raft, voters};
 use klog_base::LeaderEpoch;
 
 impl Raft {

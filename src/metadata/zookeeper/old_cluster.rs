@@ -8,9 +8,8 @@ use serde::de::DeserializeOwned;
 
 use super::{configs, topics, users};
 use klog_base::TopicId;
-use klog_image::MetadataRecord;
-use klog_image::ResourceKind;
 use klog_image::records::cluster::ProducerIdsRecord;
+use klog_image::{MetadataRecord, ResourceKind};
 
 /// A znode's content.
 #[derive(Clone, Debug, Default)]

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::{Acl, AclHost};
-use klog_base::is_secret;
-use klog_base::{Order as _, TopicName, count};
+use klog_base::{Order as _, TopicName, count, is_secret};
 use klog_client::{ConfigChange, ConfigOp, ConfigResource, NewTopic};
 use klog_config::{BrokerConfig, nearest};
 use klog_quota::QuotaEntity;

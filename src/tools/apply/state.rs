@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_auth::Acl;
-use klog_base::is_secret;
-use klog_base::{ErrorCode, TopicName};
+use klog_base::{ErrorCode, TopicName, is_secret};
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource, Withheld};
 use klog_quota::QuotaEntity;
 use klog_survey::settings;

@@ -1,7 +1,6 @@
 //! Facts and findings as one JSON document, for a colleague or a bug report.
 
-use klog_base::is_secret;
-use klog_base::with_causes;
+use klog_base::{is_secret, with_causes};
 use klog_client::{
     ConfigEntry, ConfigResource, ConfigSource, LogDir, Reassignment, TopicDescription,
 };

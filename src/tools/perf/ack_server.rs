@@ -1,8 +1,7 @@
 //! A broker that acknowledges all records and stores none. A load on it measures the client alone.
 
-use std::io;
 use std::net::TcpListener;
-use std::thread;
+use std::{io, thread};
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

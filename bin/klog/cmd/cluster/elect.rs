@@ -8,10 +8,9 @@ use klog_console::admin_args::{Common, Destroy, admin};
 use klog_console::cluster::{self, Partition};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::hidden;
-use klog_console::omissions;
 use klog_console::output::{Row, Rows, count, note, or_dash};
 use klog_console::selection::{Selected, selected};
+use klog_console::{hidden, omissions};
 use serde::Serialize;
 
 /// Give partitions back to their preferred leaders, or an offline one to any replica

@@ -16,8 +16,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use klog_console::admin_args::{self, Common};
 use klog_console::logging::LogArgs;
-use klog_console::named_configs;
-use klog_console::values;
+use klog_console::{named_configs, values};
 use klog_survey::address;
 
 /// Show the state of the cluster; change its nodes and settings

@@ -4,12 +4,11 @@ use std::time::Instant;
 
 use klog_base::TopicName;
 use klog_console::admin_args::{Common, admin};
-use klog_console::cluster;
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::logging::{LogArgs, wants_progress};
 use klog_console::output::{Progress, Row, Rows, count};
-use klog_console::{hidden, values};
+use klog_console::{cluster, hidden, values};
 use klog_survey::scrub::{self, Finding, is_compacted};
 use serde::Serialize;
 

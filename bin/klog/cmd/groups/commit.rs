@@ -1,7 +1,6 @@
 //! Commits offsets for groups, clamped to the logs, and prints each change.
 
-use klog_base::ErrorCode;
-use klog_base::quoted;
+use klog_base::{ErrorCode, quoted};
 use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
 use klog_console::cluster::{self, Offsets, Partition};
 use klog_console::connect::explain;
@@ -10,8 +9,7 @@ use klog_console::omissions;
 use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
 use serde::Serialize;
 
-use super::refusal;
-use super::share;
+use super::{refusal, share};
 
 /// The change of one committed offset.
 #[derive(Serialize)]

@@ -1,7 +1,6 @@
 //! `klog groups delete-offsets`
 
-use klog_base::ErrorCode;
-use klog_base::quoted;
+use klog_base::{ErrorCode, quoted};
 use klog_client::ClientError;
 use klog_console::admin_args::{Common, Destroy, admin};
 use klog_console::cluster::Partition;
@@ -12,8 +11,7 @@ use klog_console::output::{Outcome, count};
 use klog_console::selection::{Selected, selected};
 
 use super::change::GroupChange;
-use super::refusal;
-use super::share;
+use super::{refusal, share};
 
 /// Delete committed offsets of a group
 ///

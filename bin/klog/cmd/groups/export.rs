@@ -7,8 +7,7 @@ use klog_console::connect::explain;
 use klog_console::output::Stdout;
 
 use super::offset_line::OffsetLine;
-use super::refusal;
-use super::share;
+use super::{refusal, share};
 
 /// Write the committed offsets of a group as JSON lines
 #[derive(clap::Args, Debug)]

@@ -20,10 +20,8 @@ mod state;
 
 use clap::Subcommand;
 use klog_client::Admin;
-use klog_console::admin_args;
-use klog_console::cluster;
 use klog_console::logging::LogArgs;
-use klog_console::named_configs;
+use klog_console::{admin_args, cluster, named_configs};
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]

@@ -6,9 +6,8 @@ use klog_base::quoted;
 use klog_client::{Admin, Client, GroupDescription, GroupMember, GroupType, OffsetRange};
 use klog_console::cluster::{self, Offsets, Partition};
 use klog_console::connect::explain;
-use klog_console::omissions;
 use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
-use klog_console::values;
+use klog_console::{omissions, values};
 use klog_survey::lag::{self, Progress};
 use serde::Serialize;
 

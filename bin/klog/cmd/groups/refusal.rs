@@ -1,9 +1,6 @@
 //! Errors for changes that a group does not allow.
 
-use klog_base::ErrorCode;
-use klog_base::printable;
-use klog_base::quoted;
-use klog_base::shortened;
+use klog_base::{ErrorCode, printable, quoted, shortened};
 use klog_client::{Admin, ClientError, GroupDescription, GroupState, GroupType};
 use klog_console::connect::explain;
 use klog_console::exit::advise;

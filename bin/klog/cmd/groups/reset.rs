@@ -8,11 +8,10 @@ use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
 use klog_console::cluster::{self, Partition, partitions_of};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::hidden;
-use klog_console::omissions;
 use klog_console::output::note;
 use klog_console::selection::{Selected, selected};
 use klog_console::values::{self, ResetPosition};
+use klog_console::{hidden, omissions};
 
 use super::commit::{self, How, LogEnds, Plan};
 use super::matching::{self, Groups};

@@ -17,10 +17,9 @@ use serde::Serialize;
 
 use super::args::named;
 use super::case::{Case, Measure};
-use super::clients;
-use super::page;
 use super::report::{explained, missed_rate, note_if_empty, succeeded};
 use super::watch::watch;
+use super::{clients, page};
 
 /// Compare two brokers, in the order A B B A
 ///

@@ -3,8 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use klog_base::printable;
-use klog_base::{TopicName, with_causes};
+use klog_base::{TopicName, printable, with_causes};
 use klog_client::{
     Admin, Client, ConsumedRecord, Consumer, ConsumerConfig, Isolation, PartitionDescription,
     StartAt,

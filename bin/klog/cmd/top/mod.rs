@@ -21,11 +21,10 @@ use klog_console::admin_args::{self, Common};
 use klog_console::connect::{self, Properties};
 use klog_console::exit::Ended;
 use klog_console::logging::{self, LogArgs, wants_progress};
-use klog_console::omissions;
 use klog_console::output::{ListFormat, Row, Rows, note};
 use klog_console::signals::Signals;
 use klog_console::survey::with_spinner;
-use klog_console::values;
+use klog_console::{omissions, values};
 use klog_survey::partitions::ids;
 
 use self::figures::{Figures, Sampler};

@@ -3,8 +3,7 @@
 use klog_base::TopicName;
 use klog_client::NewTopic;
 use klog_console::admin_args::{Change, Common, admin};
-use klog_console::cluster;
-use klog_console::values;
+use klog_console::{cluster, values};
 
 use super::own_configs;
 

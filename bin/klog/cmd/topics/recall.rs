@@ -9,9 +9,8 @@ use klog_config::BucketUrl;
 use klog_console::admin_args::Change;
 use klog_console::bucket::BucketArgs;
 use klog_console::exit::advise;
-use klog_console::omissions;
 use klog_console::output::{message, note, size};
-use klog_console::values;
+use klog_console::{omissions, values};
 use klog_log::{
     FileCache, LogDir, LogDirError, MetaPropertiesFile, PartitionFolder, read_meta_properties,
 };

@@ -1,16 +1,13 @@
 //! `klog transactions abort`
 
 use anyhow::Context as _;
-use klog_base::quoted;
-use klog_base::{ErrorCode, Millis, TopicName};
+use klog_base::{ErrorCode, Millis, TopicName, quoted};
 use klog_client::{Admin, OpenTransaction, TransactionFilter};
 use klog_console::admin_args::{Common, Destroy, admin};
-use klog_console::cluster;
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::omissions;
 use klog_console::output::Outcome;
-use klog_console::values;
+use klog_console::{cluster, omissions, values};
 
 use super::change::TransactionChange;
 use super::describe::missing;

@@ -5,9 +5,8 @@ use klog_client::TransactionDescription;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::omissions;
 use klog_console::output::{Partitions, Row, Rows, by_topic, in_short, or_dash};
-use klog_console::values;
+use klog_console::{omissions, values};
 use serde::Serialize;
 
 /// Show the state, age and partitions of transactions

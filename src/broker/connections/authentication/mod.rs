@@ -23,9 +23,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 pub use self::accounts::BrokerAccounts;
 pub(crate) use self::kerberos::kerberos_identity;
 pub(crate) use self::node_tokens::node_tokens;
-pub(crate) use self::settings::{Problem, SaslSettings, mechanism};
+pub(crate) use self::settings::{Problem, SaslSettings, jaas_key, listener_login, mechanism};
 pub use self::settings::{SaslListeners, sasl_listeners};
-pub(crate) use self::settings::{jaas_key, listener_login};
 pub(crate) use self::token_logins::TokenLogins;
 
 use super::reply::{Answer, frame};

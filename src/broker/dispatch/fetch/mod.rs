@@ -38,17 +38,15 @@ use self::read::{NotRead, PartitionRead, find, read};
 use crate::Node;
 use crate::dispatch::{self, Call, Handler};
 use klog_base::{ErrorCode, TopicId, millis};
-use klog_connections::{Dispatched, Origin, Refusal};
-use klog_connections::{Reply, RequestQuota};
+use klog_connections::{Dispatched, Origin, Refusal, Reply, RequestQuota};
 use klog_net::ListenerName;
 use klog_os::steady_ms;
 use klog_partition::{
     FetchPlan, FetchPosition, Partition, PartitionKey, PlannedPartition, SessionRequest, Waiter,
     WakeOn,
 };
-use klog_wire::RequestHeader;
 use klog_wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, PartitionData};
-use klog_wire::{Fields as _, Records};
+use klog_wire::{Fields as _, Records, RequestHeader};
 
 /// Fetches of more partitions take milliseconds, and are served in the pool for heavy requests.
 const MANY_PARTITIONS: usize = 500;

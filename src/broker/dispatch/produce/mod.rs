@@ -30,13 +30,11 @@ use self::transaction::{
     AddedPartitions, error_for_version, partitions_to_add, transaction_version,
 };
 use self::validation::{one_batch, validate};
-use crate::Node;
 use crate::dispatch::{self, Call, Handler};
 use crate::leader_hints::LeaderHints;
-use crate::partition_lookup;
+use crate::{Node, partition_lookup};
 use klog_base::{ErrorCode, Millis, PartitionIndex, TopicPartition, millis};
-use klog_connections::Reply;
-use klog_connections::{Dispatched, Origin, Refusal};
+use klog_connections::{Dispatched, Origin, Refusal, Reply};
 use klog_coordinator::{
     Admission, InTransaction, PendingAdmission, TxnRefusal, begin_verification,
 };
@@ -45,12 +43,11 @@ use klog_net::ListenerName;
 use klog_partition::{Appended, Partition, TopicLogs, Unacknowledged};
 use klog_record::{Batch, Checked, Codec};
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
-use klog_wire::Records;
-use klog_wire::RequestHeader;
 use klog_wire::produce::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceRequest, ProduceResponse,
     TopicProduceResponse,
 };
+use klog_wire::{Records, RequestHeader};
 
 /// Bytes that a request may decompress on a network thread: about a millisecond of work. Requests
 /// with more are served in the pool for heavy requests.

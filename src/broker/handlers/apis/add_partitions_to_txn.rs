@@ -12,8 +12,7 @@ use crate::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
 use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
 use klog_connections::Reply;
 use klog_coordinator::{Durable, InTransaction, until_durable};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};
 use klog_wire::Fields as _;
 use klog_wire::add_partitions_to_txn::{

@@ -6,8 +6,7 @@ use crate::authorization::{Access, Checked, Guarded};
 use crate::table::ALTER_QUOTAS;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Answer, ClusterAnswer, ClusterCommand, Command};
 use klog_wire::alter_client_quotas::{
     self, AlterClientQuotasRequest, AlterClientQuotasResponse, response,

@@ -14,8 +14,7 @@ use crate::authorization::{Access, Checked, Guarded};
 use crate::table::ALTER_LOG_DIRS;
 use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_partition::dir_moves;
 use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsRequest,

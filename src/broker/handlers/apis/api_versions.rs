@@ -10,9 +10,7 @@ use bytestring::ByteString;
 use crate::APIS;
 use klog_base::{ErrorCode, Order as _};
 use klog_connections::{Origin, Reply};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
-use klog_dispatch::Served;
+use klog_dispatch::{Call, Node, Served};
 use klog_image::BROKER_FEATURES;
 use klog_raft::KRAFT_VERSION;
 use klog_wire::api_versions::{

@@ -13,8 +13,7 @@ use klog_auth::ResourceType;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
 use klog_coordinator::{Durable, GroupDescription};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::{
     ConsumerGroupDescription, ConsumerGroupError, ConsumerMemberDescription, PartitionsById,
 };

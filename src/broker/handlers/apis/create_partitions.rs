@@ -13,8 +13,7 @@ use crate::authorization::{
 use crate::table::CREATE_PARTITIONS;
 use klog_base::{ErrorCode, TopicId};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Command, MorePartitions, Refused};
 use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,

@@ -18,8 +18,7 @@ use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_config::{RESTORE_FROM, TopicConfig};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{
     Command, ConfigScope, Image, MAX_NEW_PARTITIONS, NewTopic, Refused, check_new_topic,
     topic_defaults,

@@ -10,8 +10,7 @@ use crate::table::DELETE_GROUP;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
 use klog_coordinator::until_durable;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_wire::delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse};
 
 pub fn handle(call: Call<DeleteGroupsRequest>) -> Reply<DeleteGroupsResponse> {

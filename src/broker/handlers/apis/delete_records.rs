@@ -15,9 +15,7 @@ use crate::authorization::{Access, Checked, Guarded, take_refused};
 use crate::table::DELETE_RECORDS;
 use klog_base::{ErrorCode, Millis, Offset, millis, with_causes};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
-use klog_dispatch::partition_lookup;
+use klog_dispatch::{Call, Node, partition_lookup};
 use klog_log::ReadError;
 use klog_partition::{DeletionReport, Partition, Waiter, WakeOn};
 use klog_wire::delete_records::{

@@ -15,8 +15,7 @@ use crate::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Command, Image, Refused, Topic, TrashTime};
 use klog_wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,

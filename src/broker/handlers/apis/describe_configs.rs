@@ -14,8 +14,7 @@ use super::common::trash;
 use klog_base::ErrorCode;
 use klog_config::Kind;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{ConfigResource, GROUP_RESOURCE as GROUP};
 use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult,

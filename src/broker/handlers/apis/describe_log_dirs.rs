@@ -10,8 +10,7 @@ use std::sync::Arc;
 
 use klog_base::{ErrorCode, Order as _};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_log::{Log, LogDir};
 use klog_partition::{FutureLog, Partition};
 use klog_wire::describe_log_dirs::{

@@ -5,8 +5,7 @@ use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_ref
 use crate::table::DESCRIBE_PRODUCERS;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::partition_lookup;
+use klog_dispatch::{Call, partition_lookup};
 use klog_partition::Partition;
 use klog_wire::describe_producers::{
     DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState,

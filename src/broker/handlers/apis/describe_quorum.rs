@@ -4,8 +4,7 @@
 
 use klog_base::{ErrorCode, TopicId};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_quorum::{METADATA_TOPIC, QuorumView, ReplicaView};
 use klog_raft::{Endpoints, ReplicaKey};
 use klog_wire::describe_quorum::{

@@ -9,8 +9,7 @@ use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_ref
 use crate::table::{DESCRIBE_SHARE_OFFSET, DESCRIBE_SHARE_OFFSETS};
 use klog_base::ErrorCode;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::ConsumerGroupError;
 use klog_share::ShareKey;
 use klog_wire::Fields;

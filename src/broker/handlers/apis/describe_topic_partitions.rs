@@ -11,8 +11,7 @@ use crate::table::DESCRIBE_TOPIC;
 use klog_auth::ResourceType;
 use klog_base::{ErrorCode, Order as _, TopicName};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Image, Topic};
 use klog_wire::describe_topic_partitions::{
     Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,

@@ -9,8 +9,7 @@ use bytestring::ByteString;
 
 use klog_base::ErrorCode;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::{JoinGroup, JoinGroupReply};
 use klog_wire::join_group::{JoinGroupRequest, JoinGroupResponse, JoinGroupResponseMember};
 

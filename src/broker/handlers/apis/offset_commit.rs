@@ -15,8 +15,7 @@ use crate::table::{COMMIT_IN_GROUP, COMMIT_OFFSET};
 use klog_base::{ErrorCode, TopicId, TopicPartition};
 use klog_connections::Reply;
 use klog_coordinator::{OffsetCommit, copy_text, existing_partition, until_durable};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::{CommittedOffset, Committer};
 use klog_image::Image;
 use klog_wire::offset_commit::{

@@ -18,8 +18,7 @@ use crate::table::{FETCH_IN_GROUP, FETCH_OFFSET};
 use klog_base::{ErrorCode, TopicId, TopicName, TopicPartition, group_by_topic};
 use klog_connections::Reply;
 use klog_coordinator::{CommittedInGroup, Durable, existing_partition, until_durable};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::CommittedOffset;
 use klog_image::Image;
 use klog_wire::offset_fetch::{

@@ -6,8 +6,7 @@ use crate::table::{FIND_EPOCH, FIND_EPOCH_AS_REPLICA};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, LeaderEpoch};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::partition_lookup;
+use klog_dispatch::{Call, partition_lookup};
 use klog_wire::offset_for_leader_epoch::{
     EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
     OffsetForLeaderPartition, OffsetForLeaderTopic, OffsetForLeaderTopicResult,

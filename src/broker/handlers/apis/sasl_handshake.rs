@@ -3,8 +3,7 @@
 
 use klog_base::ErrorCode;
 use klog_connections::{Origin, Reply};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 
 pub fn handle(call: Call<SaslHandshakeRequest>) -> Reply<SaslHandshakeResponse> {

@@ -15,8 +15,7 @@ use klog_auth::ResourceType;
 use klog_base::{ErrorCode, Order as _, shortened};
 use klog_connections::Reply;
 use klog_coordinator::{Durable, GroupDescription};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::ConsumerGroupError;
 use klog_group::streams::{
     self, ASSIGNOR, InternalTopic, StreamsGroupDescription, StreamsMemberDescription, Task,

@@ -20,8 +20,7 @@ use klog_coordinator::{
     Admission, Durable, InTransaction, OffsetCommit, OffsetsTransaction, PendingAdmission,
     copy_text, until_durable,
 };
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_group::{CommittedOffset, Committer};
 use klog_log::VerificationGuard;
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};

@@ -8,8 +8,7 @@ use super::common::api_error::{ApiError, error_fields};
 use crate::authorization::repeated;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Command, FeatureChange, Image, raises_kraft_version};
 use klog_raft::KRAFT_VERSION;
 use klog_wire::update_features::{

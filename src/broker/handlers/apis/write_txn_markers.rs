@@ -7,8 +7,7 @@ use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
 use klog_coordinator::{Durable, Marker};
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_partition::Unacknowledged;
 use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerPartitionResult, WritableTxnMarkerResult,

@@ -7,9 +7,8 @@ use bytestring::ByteString;
 use super::member::ConsumerMemberMetadata;
 use super::records::ResolvedPattern;
 use super::{ConsumerGroup, ConsumerGroupRecord, Topics};
-use crate::Now;
 use crate::assignor::{Assignor, AssignorMember, PartitionsById};
-use crate::pattern;
+use crate::{Now, pattern};
 use klog_base::TopicId;
 
 /// The minimum time between two searches of all topics for a regular expression.

@@ -3,8 +3,7 @@
 use bytes::Bytes;
 use bytestring::ByteString;
 
-use klog_wire::message;
-use klog_wire::{SecretBytes, Uuid};
+use klog_wire::{SecretBytes, Uuid, message};
 
 message! {
     /// An ACL was created.

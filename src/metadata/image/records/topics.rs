@@ -2,8 +2,7 @@
 
 use bytestring::ByteString;
 
-use klog_wire::Uuid;
-use klog_wire::message;
+use klog_wire::{Uuid, message};
 
 message! {
     /// A topic was created.

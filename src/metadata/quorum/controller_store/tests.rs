@@ -4,10 +4,9 @@ use super::*;
 use crate::format_with;
 use crate::snapshot::{self, Content, SnapshotId};
 use klog_base::{BrokerId, Millis};
-use klog_image::Image;
 use klog_image::records::cluster::FeatureLevelRecord;
 use klog_image::records::nodes::RegisterBrokerRecord;
-use klog_image::{ClusterCommand, DirLoad, Joining, METADATA_VERSION, NewTopic};
+use klog_image::{ClusterCommand, DirLoad, Image, Joining, METADATA_VERSION, NewTopic};
 use klog_log::{FileCache, OpenError};
 use klog_record::control::ControlRecord;
 

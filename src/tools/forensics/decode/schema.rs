@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::Secrets;
-use super::json;
+use super::{Secrets, json};
 use klog_base::{Cursor, CursorError, TopicId};
 use klog_wire::{Field, Schema, Type};
 

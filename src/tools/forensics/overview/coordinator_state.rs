@@ -7,8 +7,9 @@ use bytestring::ByteString;
 use super::partition::PartitionView;
 use crate::committed_records::for_each_committed_record;
 use crate::segment_reader::Segments;
-use klog_group::ShareGroupRecord;
-use klog_group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, StreamsGroupRecord};
+use klog_group::{
+    CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, ShareGroupRecord, StreamsGroupRecord,
+};
 use klog_log::StorageError;
 use klog_os::Disk;
 

@@ -11,9 +11,8 @@ use crate::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
 use klog_base::Offset;
 use klog_log::{LeaderEpochs, StorageError};
 use klog_os::DiskFile;
-use klog_record::BatchHeader;
-use klog_record::filler_batch;
 use klog_record::layout::{CRC_AT, LEADER_EPOCH_AT};
+use klog_record::{BatchHeader, filler_batch};
 
 /// Bytes per read.
 const PIECE: usize = 256 << 10;

@@ -5,12 +5,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::data_dir::DataDir;
-use super::metadata_snapshot;
 use super::partition_files::PartitionFiles;
 use super::producer_snapshots::{LogState, ProducerCheck};
 use super::segment::{SegmentJob, check_segment};
 use super::segment_report::SegmentReport;
-use super::{Options, leader_epochs, text_files};
+use super::{Options, leader_epochs, metadata_snapshot, text_files};
 use crate::cluster_metadata::METADATA_FOLDER;
 use crate::finding::{Finding, FindingKind, Findings, restore_command};
 use crate::offset_order::SegmentBounds;

@@ -12,8 +12,7 @@ mod writer;
 pub use error::{FolderError, ManifestFault, SegmentFault};
 pub use manifest::incomplete_partitions;
 pub(crate) use reader::Reader;
-pub(crate) use subjects::{Subjects, Versions};
-pub(crate) use subjects::{read_subjects, write_subjects};
+pub(crate) use subjects::{Subjects, Versions, read_subjects, write_subjects};
 pub(crate) use writer::Writer;
 
 /// Options that create a file for its owner alone, and follow no link.

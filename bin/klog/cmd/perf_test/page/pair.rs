@@ -3,9 +3,8 @@
 use std::fmt::Write as _;
 
 use super::super::compare::{Comparison, RunStats};
-use super::Settings;
 use super::frame::{escaped, now, page, section, table};
-use super::machine;
+use super::{Settings, machine};
 
 const WIDTH: f64 = 960.0;
 const LEFT: f64 = 44.0;

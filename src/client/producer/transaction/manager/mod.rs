@@ -18,9 +18,8 @@ use std::sync::Arc;
 use super::super::super::error::ProduceError;
 use super::super::super::group_offsets::GroupOffsets;
 use super::super::window::ProducerIdAndEpoch;
-use super::GroupMetadata;
 use super::error_action::is_fatal_to_records;
-use super::{AbortCause, TransactionError};
+use super::{AbortCause, GroupMetadata, TransactionError};
 use klog_base::{ErrorCode, TopicPartition};
 
 pub(in super::super) use step::DropPolicy;
