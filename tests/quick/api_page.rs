@@ -27,11 +27,11 @@ fn kips(api: &str) -> String {
     };
     let name = &api.chars().map(snake).collect::<String>()[1..];
     let files = [
-        format!("wire/{name}"),
-        format!("api/handlers/{name}"),
-        format!("api/handlers/{name}/mod"),
-        format!("node/{name}"),
-        format!("node/{name}/mod"),
+        format!("common/wire/{name}"),
+        format!("broker/handlers/apis/{name}"),
+        format!("broker/handlers/apis/{name}/mod"),
+        format!("broker/dispatch/{name}"),
+        format!("broker/dispatch/{name}/mod"),
     ];
     let read = |file| fs::read_to_string(checkout::root().join(format!("src/{file}.rs")));
     let text = files.map(|file| read(file).unwrap_or_default()).concat();

@@ -2,7 +2,6 @@
 
 mod args;
 mod filter;
-mod job;
 mod ledger;
 mod losses;
 mod member;
@@ -11,26 +10,22 @@ mod outlet;
 mod print;
 mod range;
 mod reader;
-mod share_group;
-mod share_member;
 mod share_reader;
 mod table;
 mod tail;
 mod topics;
-mod worker;
 
 use std::time::Duration;
 
 use klog_client::{ClientConfig, ConsumerConfig, Role};
-use klog_registry::client::RegistryClient;
-
-use crate::connect::{self, Properties};
-use crate::exit::{Ended, usage};
-use crate::logging::{self, LogArgs};
-use crate::output::{RecordFormat, note};
-use crate::schemas::Decoder;
-use crate::signals::Signals;
+use klog_console::connect::{self, Properties};
+use klog_console::exit::{Ended, usage};
+use klog_console::logging::{self, LogArgs};
+use klog_console::output::{RecordFormat, note};
+use klog_console::schemas::Decoder;
+use klog_console::signals::Signals;
 use klog_query::Query;
+use klog_registry::client::RegistryClient;
 use klog_text::Plain;
 
 pub use args::Args;

@@ -1,18 +1,15 @@
 //! Commits offsets for groups, clamped to the logs, and prints each change.
 
-use klog_base::ErrorCode;
-use klog_base::quoted;
+use klog_base::{ErrorCode, quoted};
 use klog_client::{Admin, ClientError, CommittedOffset, GroupOffsets, Isolation, OffsetSpec};
+use klog_console::cluster::{self, Offsets, Partition};
+use klog_console::connect::explain;
+use klog_console::exit::advise;
+use klog_console::omissions;
+use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
 use serde::Serialize;
 
-use super::refusal;
-use super::share;
-use crate::cluster::{self, Offsets, Partition};
-use crate::connect::explain;
-use crate::exit::advise;
-use crate::omissions;
-use crate::output::{ListFormat, Row, Rows, note, or_dash};
-use crate::queue;
+use super::{refusal, share};
 
 /// The change of one committed offset.
 #[derive(Serialize)]
@@ -154,7 +151,7 @@ async fn commit_group(
     let mut wanted: GroupOffsets = wanted.into_iter().map(clamp).collect();
     if !dry_run && (share || is_share) {
         if !is_share {
-            queue::set_defaults(admin, &group, &queue::DEFAULTS).await;
+            klog_queue::configs::set_defaults(admin, &group, &klog_queue::configs::DEFAULTS).await;
         }
         let starts = wanted.iter().map(|(at, it)| (at.clone(), it.offset)).collect();
         admin.alter_share_offsets(&group, &starts).await.map_err(explain)?;

@@ -15,8 +15,7 @@ use crate::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use klog_auth::CLUSTER_NAME;
 use klog_base::{ErrorCode, TopicId};
 use klog_connections::Reply;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::{Command, Image, Refused, Topic, TrashTime};
 use klog_wire::delete_topics::{
     DeletableTopicResult, DeleteTopicState, DeleteTopicsRequest, DeleteTopicsResponse,
@@ -26,7 +25,7 @@ use klog_wire::delete_topics::{
 const STRICT_FROM: i16 = 5;
 
 /// Takes the topics out of a request of any version.
-pub fn take_topics(request: &mut DeleteTopicsRequest) -> Vec<DeleteTopicState> {
+pub(crate) fn take_topics(request: &mut DeleteTopicsRequest) -> Vec<DeleteTopicState> {
     let by_name = |name| DeleteTopicState { name: Some(name), ..Default::default() };
     request.topic_names.drain(..).map(by_name).chain(request.topics.drain(..)).collect()
 }

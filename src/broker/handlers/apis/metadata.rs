@@ -20,8 +20,7 @@ use klog_auth::{CLUSTER_NAME, ResourceType};
 use klog_base::{ErrorCode, TopicName, with_causes};
 use klog_connections::Reply;
 use klog_connections::endpoints::endpoint;
-use klog_dispatch::Call;
-use klog_dispatch::Node;
+use klog_dispatch::{Call, Node};
 use klog_image::records::topics::PartitionRecord;
 use klog_image::{Image, Topic, is_replica_offline};
 use klog_net::ListenerName;
@@ -83,7 +82,10 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
 }
 
 /// The response to a request that names a topic in a way that its version does not have.
-pub fn refuse_malformed(version: i16, request: &MetadataRequest) -> Option<MetadataResponse> {
+pub(crate) fn refuse_malformed(
+    version: i16,
+    request: &MetadataRequest,
+) -> Option<MetadataResponse> {
     let is_bad = |topic: &MetadataRequestTopic| match version {
         ..=11 => topic.name.is_none() || !topic.topic_id.is_zero(),
         _ => topic.name.is_none() && topic.topic_id.is_zero(),

@@ -7,8 +7,9 @@ use bytestring::ByteString;
 use super::partition::PartitionView;
 use crate::committed_records::for_each_committed_record;
 use crate::segment_reader::Segments;
-use klog_group::ShareGroupRecord;
-use klog_group::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, StreamsGroupRecord};
+use klog_group::{
+    CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, ShareGroupRecord, StreamsGroupRecord,
+};
 use klog_log::StorageError;
 use klog_os::Disk;
 
@@ -79,7 +80,7 @@ pub struct TransactionalId {
 }
 
 /// Reads a partition of `__consumer_offsets`.
-pub fn groups(
+pub(crate) fn groups(
     disk: &dyn Disk,
     view: &PartitionView,
     groups: &mut Groups,
@@ -95,7 +96,7 @@ pub fn groups(
 }
 
 /// Reads a partition of `__transaction_state`.
-pub fn transactions(
+pub(crate) fn transactions(
     disk: &dyn Disk,
     view: &PartitionView,
     transactions: &mut BTreeMap<i64, TransactionalId>,

@@ -4,7 +4,6 @@ use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::filler_batch::filler_batch;
 use super::header_recovery::recover_batch;
 use super::{Change, LostOffsets};
 use crate::offset_order::{OrderedScan, Placement, SegmentBounds};
@@ -12,15 +11,15 @@ use crate::salvage_scan::{Gap, SalvageScan, ScanItem, ScannedBatch};
 use klog_base::Offset;
 use klog_log::{LeaderEpochs, StorageError};
 use klog_os::DiskFile;
-use klog_record::BatchHeader;
 use klog_record::layout::{CRC_AT, LEADER_EPOCH_AT};
+use klog_record::{BatchHeader, filler_batch};
 
 /// Bytes per read.
 const PIECE: usize = 256 << 10;
 /// Base offset, length, leader epoch and format: the fields that the checksum does not cover.
 const BYTES_BEFORE_CRC: usize = CRC_AT;
 
-pub struct SegmentSource<'a> {
+pub(crate) struct SegmentSource<'a> {
     pub path: &'a Path,
     pub file: Arc<dyn DiskFile>,
     pub bounds: SegmentBounds,
@@ -37,7 +36,7 @@ pub struct SegmentSource<'a> {
 }
 
 #[derive(Debug, Default)]
-pub struct CopiedSegment {
+pub(crate) struct CopiedSegment {
     pub batches: u64,
     pub lost: Vec<LostOffsets>,
     pub changes: Vec<Change>,
@@ -64,7 +63,7 @@ struct SegmentCopier<'a> {
 }
 
 /// Copies the valid batches of a segment to `out`. Without `out`, only reports the result.
-pub fn copy(
+pub(crate) fn copy(
     source: &SegmentSource<'_>,
     out: Option<&dyn DiskFile>,
 ) -> Result<CopiedSegment, StorageError> {
