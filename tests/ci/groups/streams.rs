@@ -411,7 +411,11 @@ fn streams_groups_behave_as_in_kafka_and_survive_takeovers() {
     broker.stop();
     broker.hand_over();
     let mut raw = Raw::connect(broker.address());
-    assert_eq!(describe(&mut raw, "kept").members, described.members);
+    // Just after its start, Kafka may describe the group without its members.
+    until("Kafka shows the same members", || {
+        let members = describe(&mut raw, "kept").members;
+        if members == described.members { Ok(()) } else { Err(members) }
+    });
     settle(&broker, &mut members);
     assert_eq!(describe(&mut raw, "kept").topology, described.topology);
     assert_eq!(describe(&mut raw, "second-count").error_code, 69, "klog has deleted it");

@@ -354,7 +354,8 @@ fn producer_reports_the_brokers_reason_for_its_retries() {
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success());
     let line = said.lines().find(|line| line.contains("retrying")).expect("a line after 5 s");
-    for text in [line, said.rsplit("delivered").next().expect("a last line")] {
+    let (_, failure) = said.split_once("was not delivered").expect("an error");
+    for text in [line, failure] {
         assert!(text.contains("No space left on device"), "{said}");
     }
     assert!(!said.contains("OUT_OF_ORDER"), "those behind it fail so: {said}");
