@@ -52,6 +52,20 @@ pub async fn consume(clients: &[Client], load: &ConsumeLoad) -> Result<Run, Fail
     Ok(consumers.start())
 }
 
+/// Starts one member of a share group per client.
+///
+/// # Errors
+/// As [`Consumers::open_shared`] and [`Consumers::join`].
+pub async fn consume_shared(
+    clients: &[Client],
+    load: &ConsumeLoad,
+    group: &str,
+) -> Result<Run, Failure> {
+    let mut consumers = Consumers::open_shared(clients, load, group).await?;
+    consumers.join().await?;
+    Ok(consumers.start())
+}
+
 /// The consumers of a load, before its clock starts.
 pub struct Consumers {
     /// Each with the records that it has received while it joined its group.

@@ -27,7 +27,7 @@ mod sender;
 mod summary;
 
 pub use ack_server::AckServer;
-pub use consume::{ConsumeLoad, Consumers, consume};
+pub use consume::{ConsumeLoad, Consumers, consume, consume_shared};
 pub use end_to_end::{EndToEndLoad, end_to_end};
 pub use failure::Failure;
 pub use interval_log::IntervalLog;
