@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
-use crate::output::{Outcome, Row, Rows, or_dash};
+use crate::output::{Outcome, Row, Rows};
 use crate::{config_keys, values};
 
 /// Show or change the configs of groups
@@ -67,10 +67,6 @@ struct Config<'a> {
 
 impl Row for Config<'_> {
     const HEADER: &'static [&'static str] = &["name", "key", "value"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.name.to_owned(), self.key.clone(), or_dash(&self.value)]
-    }
 }
 
 pub async fn of_groups(args: GroupArgs) -> anyhow::Result<()> {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klog_survey::findings::Unhealthy;
 use klog_survey::nodes::{NodeRow, State};
-use klog_survey::partitions::{Lack, PartitionRow, ids};
+use klog_survey::partitions::{Lack, PartitionRow};
 use tokio::time::Instant;
 
 use crate::exit::advise;
@@ -17,18 +17,12 @@ impl Row for NodeRow {
     const WIDE_ONLY: &'static [&'static str] = &["version", "rack", "size"];
 
     fn cells(&self) -> Vec<String> {
+        let mut cells = self.fields();
         let bytes = |bytes: Option<i64>| bytes.and_then(|bytes| u64::try_from(bytes).ok());
-        vec![
-            self.node.to_string(),
-            or_dash(&self.role),
-            or_dash(&self.rack),
-            or_dash(&self.address),
-            self.version.clone().unwrap_or_else(|| "unknown".to_owned()),
-            self.state.name().to_owned(),
-            or_dash(&self.leads),
-            or_dash(&bytes(self.size_bytes).map(size)),
-            or_dash(&bytes(self.free_bytes).map(size)),
-        ]
+        cells[4] = self.version.clone().unwrap_or_else(|| "unknown".to_owned());
+        cells[7] = or_dash(&bytes(self.size_bytes).map(size));
+        cells[8] = or_dash(&bytes(self.free_bytes).map(size));
+        cells
     }
 
     fn plain(&self) -> Vec<String> {
@@ -48,17 +42,6 @@ impl Row for PartitionRow {
         &["topic", "partition", "state", "leader", "replicas", "isr"];
     const NUMBERS: &'static [&'static str] = &["partition", "leader"];
     const WIDE_ONLY: &'static [&'static str] = &["leader", "replicas"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.state.name().to_owned(),
-            or_dash(&self.leader),
-            ids(&self.replicas),
-            ids(&self.isr),
-        ]
-    }
 
     fn plain(&self) -> Vec<String> {
         [vec![self.kind.to_owned()], self.cells()].concat()

@@ -9,7 +9,7 @@ use klog_config::BucketUrl;
 use klog_console::exit::{Hint as _, usage};
 use klog_console::logging::{LogArgs, wants_progress};
 use klog_console::omissions;
-use klog_console::output::{Progress, Row, Rows, count, local_time, note, or_dash};
+use klog_console::output::{Progress, Row, Rows, count, local_time, note};
 use klog_remote::catalog::FoundTopic;
 use klog_remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
 use serde::Serialize;
@@ -59,10 +59,6 @@ struct DamageRow {
 impl Row for DamageRow {
     const HEADER: &'static [&'static str] = &["file", "kind", "offset", "detail"];
     const NUMBERS: &'static [&'static str] = &["offset"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.file.clone(), self.kind.to_owned(), or_dash(&self.offset), self.detail.clone()]
-    }
 
     fn is_bad(&self) -> bool {
         true
@@ -247,17 +243,10 @@ impl Row for PartitionRow {
     const WIDE_ONLY: &'static [&'static str] = &["url", "segments", "newest_at"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.earliest.to_string(),
-            self.end.to_string(),
-            self.segments.to_string(),
-            self.size_bytes.to_string(),
-            local_time(self.newest_at),
-            if self.deleted { "yes" } else { "-" }.to_owned(),
-            self.url.clone(),
-        ]
+        let mut cells = self.fields();
+        cells[6] = local_time(self.newest_at);
+        cells[7] = if self.deleted { "yes" } else { "-" }.to_owned();
+        cells
     }
 }
 

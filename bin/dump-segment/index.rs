@@ -211,13 +211,9 @@ impl Row for AbortedRow {
     const NUMBERS: &'static [&'static str] =
         &["producer_id", "first_offset", "last_offset", "last_stable_offset"];
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.producer_id.to_string(),
-            self.first_offset.to_string(),
-            self.last_offset.to_string(),
-            self.last_stable_offset.to_string(),
-            self.verdict.cell(),
-        ]
+        let mut cells = self.fields();
+        cells[4] = self.verdict.cell();
+        cells
     }
     fn plain(&self) -> Vec<String> {
         [vec![self.head.file.clone()], self.cells()].concat()

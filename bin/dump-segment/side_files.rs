@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use klog_base::TopicId;
-use klog_console::output::{Row, local_time};
+use klog_console::output::{Row, local_time, or_dash};
 use klog_forensics::FileKind;
 use klog_log::{
     Checkpoint, SnapshotEntry, read_epochs, read_offsets, snapshot_entries, topic_id_in,
@@ -78,10 +78,6 @@ impl ProducerRow {
     }
 }
 
-fn text<T: ToString>(value: Option<T>) -> String {
-    value.map_or("-".to_owned(), |value| value.to_string())
-}
-
 impl Row for ProducerRow {
     const HEADER: &'static [&'static str] = &[
         "producer_id",
@@ -106,12 +102,12 @@ impl Row for ProducerRow {
         vec![
             self.producer_id.to_string(),
             self.producer_epoch.to_string(),
-            text(self.last_sequence),
-            text(self.last_offset),
+            or_dash(&self.last_sequence),
+            or_dash(&self.last_offset),
             self.offset_delta.to_string(),
             local_time(Some(self.timestamp).filter(|at| *at >= 0)),
-            text(self.coordinator_epoch),
-            text(self.transaction_start),
+            or_dash(&self.coordinator_epoch),
+            or_dash(&self.transaction_start),
         ]
     }
     fn plain(&self) -> Vec<String> {
@@ -146,9 +142,6 @@ struct EpochRow {
 impl Row for EpochRow {
     const HEADER: &'static [&'static str] = &["epoch", "start_offset"];
     const NUMBERS: &'static [&'static str] = Self::HEADER;
-    fn cells(&self) -> Vec<String> {
-        vec![self.epoch.to_string(), self.start_offset.to_string()]
-    }
     fn plain(&self) -> Vec<String> {
         [vec![self.file.clone()], self.cells()].concat()
     }
@@ -185,9 +178,6 @@ struct CheckpointRow {
 impl Row for CheckpointRow {
     const HEADER: &'static [&'static str] = &["topic", "partition", "offset"];
     const NUMBERS: &'static [&'static str] = &["partition", "offset"];
-    fn cells(&self) -> Vec<String> {
-        vec![self.topic.clone(), self.partition.to_string(), self.offset.to_string()]
-    }
     fn plain(&self) -> Vec<String> {
         [vec![self.file.clone()], self.cells()].concat()
     }

@@ -8,7 +8,7 @@ use klog_base::Order as _;
 use klog_console::exit::{Hint as _, advise};
 use klog_console::logging::{LogArgs, is_quiet, wants_progress};
 use klog_console::omissions;
-use klog_console::output::{ListFormat, Progress, Row, Rows, count, is_narrow, or_dash, stop_on};
+use klog_console::output::{ListFormat, Progress, Row, Rows, count, is_narrow, stop_on};
 use klog_forensics::verify::{Options, bytes_to_verify, verify};
 use klog_forensics::{Finding, LogPath, partition_dirs};
 use klog_os::Os;
@@ -31,11 +31,6 @@ impl Row for FindingRow {
     const HEADER: &'static [&'static str] = &["file", "kind", "position", "offset", "detail"];
     const NUMBERS: &'static [&'static str] = &["position", "offset"];
     const WIDE_ONLY: &'static [&'static str] = &["file"];
-
-    fn cells(&self) -> Vec<String> {
-        let (position, offset) = (or_dash(&self.position), or_dash(&self.offset));
-        vec![self.file.clone(), self.kind.to_owned(), position, offset, self.detail.clone()]
-    }
 
     fn plain(&self) -> Vec<String> {
         [self.cells(), vec![self.fix.clone()]].concat()

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use serde::Serialize;
+use serde_json::Value;
 
 use super::table::{Layout, NO_BREAK_SPACE, Screen, join_items};
 use super::{ListFormat, Stdout, stderr, terminal};
@@ -22,8 +23,16 @@ pub trait Row: Serialize {
     /// Columns that a narrow terminal does without; the first of them goes first.
     const WIDE_ONLY: &'static [&'static str] = &[];
 
-    /// The cells of a table's row; an absent value is `-`.
-    fn cells(&self) -> Vec<String>;
+    /// The JSON field of each column, as text. An absent value or an empty list is `-`.
+    fn fields(&self) -> Vec<String> {
+        let row = serde_json::to_value(self).expect("JSON can hold the fields of a row");
+        Self::HEADER.iter().map(|column| cell(&row[column])).collect()
+    }
+
+    /// The cells of a table's row, if they differ from the fields.
+    fn cells(&self) -> Vec<String> {
+        self.fields()
+    }
 
     /// The values of a plain line, if they differ from the table's.
     fn plain(&self) -> Vec<String> {
@@ -33,6 +42,16 @@ pub trait Row: Serialize {
     /// Whether the row reports something that is wrong. Such rows are red.
     fn is_bad(&self) -> bool {
         false
+    }
+}
+
+fn cell(field: &Value) -> String {
+    match field {
+        Value::Null => "-".to_owned(),
+        Value::String(text) => text.clone(),
+        Value::Array(items) if items.is_empty() => "-".to_owned(),
+        Value::Array(items) => Vec::from_iter(items.iter().map(cell)).join(","),
+        Value::Bool(_) | Value::Number(_) | Value::Object(_) => field.to_string(),
     }
 }
 

@@ -28,17 +28,11 @@ impl Row for GroupRow {
         &["group", "type", "topic", "partition", "committed", "log_end", "lag", "committed_at"];
     const NUMBERS: &'static [&'static str] = &["partition", "committed", "log_end", "lag"];
     const WIDE_ONLY: &'static [&'static str] = &["type", "committed_at", "log_end"];
+
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            or_dash(&self.type_),
-            or_dash(&self.topic),
-            or_dash(&self.partition),
-            or_dash(&self.committed),
-            or_dash(&self.log_end),
-            or_dash(&self.lag),
-            local_time(self.committed_at),
-        ]
+        let mut cells = self.fields();
+        cells[7] = local_time(self.committed_at);
+        cells
     }
     fn plain(&self) -> Vec<String> {
         let mut cells = self.cells();
@@ -112,16 +106,6 @@ impl Row for TransactionRow {
         &["topic", "partition", "producer_id", "start_offset", "transactional_id", "state"];
     const NUMBERS: &'static [&'static str] = &["partition", "producer_id", "start_offset"];
     const WIDE_ONLY: &'static [&'static str] = &["state", "producer_id"];
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            or_dash(&self.partition),
-            self.producer_id.to_string(),
-            self.start_offset.to_string(),
-            or_dash(&self.transactional_id),
-            or_dash(&self.state),
-        ]
-    }
     fn plain(&self) -> Vec<String> {
         [vec![self.kind.to_owned()], self.cells()].concat()
     }

@@ -79,19 +79,16 @@ struct DirectoryRow {
 }
 
 impl Row for DirectoryRow {
-    const HEADER: &'static [&'static str] = &[];
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.kind.to_owned(),
-            self.path.clone(),
-            or_dash(&self.cluster_id),
-            or_dash(&self.node_id),
-            or_dash(&self.directory_id),
-            self.stopped_cleanly.to_string(),
-            self.partitions.to_string(),
-            self.size_bytes.to_string(),
-        ]
-    }
+    const HEADER: &'static [&'static str] = &[
+        "kind",
+        "path",
+        "cluster_id",
+        "node_id",
+        "directory_id",
+        "stopped_cleanly",
+        "partitions",
+        "size_bytes",
+    ];
 }
 
 /// Shows the directory itself; `broker` is the process that uses it.
@@ -144,9 +141,6 @@ struct DamageRow {
 
 impl Row for DamageRow {
     const HEADER: &'static [&'static str] = &["file", "detail"];
-    fn cells(&self) -> Vec<String> {
-        vec![self.file.clone(), self.detail.clone()]
-    }
     fn plain(&self) -> Vec<String> {
         [vec![self.kind.to_owned()], self.cells()].concat()
     }

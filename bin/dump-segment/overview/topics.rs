@@ -24,15 +24,12 @@ impl Row for TopicRow {
         &["topic", "topic_id", "partitions", "size", "records", "remark"];
     const NUMBERS: &'static [&'static str] = &["partitions", "size", "records"];
     const WIDE_ONLY: &'static [&'static str] = &["topic_id"];
+
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            or_dash(&self.topic_id),
-            self.partitions.to_string(),
-            size(self.size_bytes),
-            self.records.to_string(),
-            self.remark.unwrap_or_default().to_owned(),
-        ]
+        let mut cells = self.fields();
+        cells[3] = size(self.size_bytes);
+        cells[5] = self.remark.unwrap_or_default().to_owned();
+        cells
     }
     fn plain(&self) -> Vec<String> {
         let mut cells = self.cells();

@@ -129,12 +129,8 @@ impl Row for Listed {
     const WIDE_ONLY: &'static [&'static str] = &["host"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.target.clone(),
-            self.principal.clone(),
-            self.permission.into(),
-            self.operation.into(),
-            self.host.clone(),
-        ]
+        let mut cells = self.fields();
+        cells[0].clone_from(&self.target);
+        cells
     }
 }

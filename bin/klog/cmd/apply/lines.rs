@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::builder::styling::{AnsiColor, Style};
 use klog_apply::{Line, Step, Verb};
 use klog_base::printable;
-use klog_console::output::{ListFormat, Row, Rows, Stdout, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, Stdout};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -18,17 +18,6 @@ struct LineRow<'a> {
 impl Row for LineRow<'_> {
     const HEADER: &'static [&'static str] =
         &["change", "kind", "name", "key", "from", "to", "warning"];
-
-    fn cells(&self) -> Vec<String> {
-        let line = self.line;
-        let change = match line.change {
-            Verb::Create => "create",
-            Verb::Change => "change",
-            Verb::Delete => "delete",
-        };
-        let rest = [&line.name, &line.key, &line.from, &line.to, &line.warning].map(or_dash);
-        [change, line.kind].map(str::to_owned).into_iter().chain(rest).collect()
-    }
 }
 
 /// # Errors

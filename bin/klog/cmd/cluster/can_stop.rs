@@ -6,7 +6,7 @@ use anyhow::anyhow;
 use klog_console::admin_args::{self, Common};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::output::{Row, Rows, count, note};
 use klog_survey::stopping::{Outage, outages};
 use klog_survey::{Controllers, Survey, nodes};
 use serde::Serialize;
@@ -24,10 +24,6 @@ struct OutageRow {
 impl Row for OutageRow {
     const HEADER: &'static [&'static str] = &["stops", "topic", "partition"];
     const NUMBERS: &'static [&'static str] = &["partition"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.stops.to_owned(), or_dash(&self.topic), or_dash(&self.partition)]
-    }
 }
 
 pub async fn run(common: &Common, node: i32, wait: Option<Duration>) -> anyhow::Result<()> {

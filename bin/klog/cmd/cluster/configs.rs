@@ -5,7 +5,7 @@ use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
 use klog_console::connect::explain;
 use klog_console::exit::{Hint as _, advise, usage};
-use klog_console::output::{ListFormat, Outcome, Row, Rows, note, or_dash};
+use klog_console::output::{ListFormat, Outcome, Row, Rows, note};
 use klog_console::{config_keys, values};
 use klog_survey::settings;
 use serde::Serialize;
@@ -64,17 +64,6 @@ impl Row for Config {
     const NUMBERS: &'static [&'static str] = &["node"];
     const TEXT: &'static [&'static str] = &["value", "documentation"];
     const WIDE_ONLY: &'static [&'static str] = &["documentation", "read_only", "node"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            or_dash(&self.node),
-            self.key.clone(),
-            or_dash(&self.value),
-            self.source.to_owned(),
-            self.read_only.to_string(),
-            or_dash(&self.documentation),
-        ]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

@@ -47,14 +47,11 @@ impl Disk {
     }
 
     fn with(&self, bytes: impl Fn(i64) -> String) -> Vec<String> {
-        let sizes = [Some(self.size_bytes), self.free_bytes, self.total_bytes];
-        let first = [
-            self.node.to_string(),
-            self.path.clone(),
-            self.state.into(),
-            self.replicas.to_string(),
-        ];
-        first.into_iter().chain(sizes.map(|size| or_dash(&size.map(&bytes)))).collect()
+        let mut cells = self.fields();
+        cells[4] = bytes(self.size_bytes);
+        cells[5] = or_dash(&self.free_bytes.map(&bytes));
+        cells[6] = or_dash(&self.total_bytes.map(&bytes));
+        cells
     }
 }
 

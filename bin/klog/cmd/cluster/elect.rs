@@ -8,7 +8,7 @@ use klog_console::admin_args::{Common, Destroy, admin};
 use klog_console::cluster::{self, Partition};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::output::{Row, Rows, count, note};
 use klog_console::selection::{Selected, selected};
 use klog_console::{hidden, omissions};
 use serde::Serialize;
@@ -53,11 +53,6 @@ struct Election {
 impl Row for Election {
     const HEADER: &'static [&'static str] = &["topic", "partition", "from", "to", "lost_from"];
     const NUMBERS: &'static [&'static str] = &["partition", "from", "to", "lost_from"];
-
-    fn cells(&self) -> Vec<String> {
-        let (partition, to) = (self.partition.to_string(), self.to.to_string());
-        vec![self.topic.clone(), partition, or_dash(&self.from), to, or_dash(&self.lost_from)]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

@@ -9,7 +9,7 @@ use klog_console::admin_args::{Change, Common, admin};
 use klog_console::connect::explain;
 use klog_console::exit::{Hint as _, advise, usage};
 use klog_console::omissions;
-use klog_console::output::{ListFormat, Outcome, Row, Rows, or_dash};
+use klog_console::output::{ListFormat, Outcome, Row, Rows};
 use serde::Serialize;
 
 /// Show the levels of the cluster's features; change them
@@ -56,12 +56,6 @@ struct Feature {
 impl Row for Feature {
     const HEADER: &'static [&'static str] = &["feature", "level", "lowest", "highest"];
     const NUMBERS: &'static [&'static str] = &["level", "lowest", "highest"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers = [self.level, self.lowest, self.highest];
-        let numbers = numbers.iter().map(or_dash);
-        std::iter::once(self.feature.clone()).chain(numbers).collect()
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

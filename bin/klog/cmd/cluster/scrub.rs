@@ -40,16 +40,6 @@ struct FindingRow(Finding);
 impl Row for FindingRow {
     const HEADER: &'static [&'static str] = &["topic", "partition", "broker", "offset", "problem"];
     const NUMBERS: &'static [&'static str] = &["partition", "broker", "offset"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.0.topic.clone(),
-            self.0.partition.to_string(),
-            self.0.broker.to_string(),
-            self.0.offset.to_string(),
-            self.0.problem.clone(),
-        ]
-    }
 }
 
 pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {

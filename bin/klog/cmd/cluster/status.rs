@@ -8,7 +8,7 @@ use klog_console::cluster::note_withheld;
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::hidden;
-use klog_console::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, Stdout, count, items, note};
 use klog_console::survey::advised;
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::partitions::{self, PartitionRow};
@@ -44,20 +44,16 @@ struct ClusterRow {
 }
 
 impl Row for ClusterRow {
-    const HEADER: &'static [&'static str] = &[];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.kind.to_owned(),
-            or_dash(&self.cluster_id),
-            or_dash(&self.controller),
-            or_dash(&self.controller_epoch),
-            self.partitions.to_string(),
-            self.offline.to_string(),
-            self.under_replicated.to_string(),
-            self.moving.to_string(),
-        ]
-    }
+    const HEADER: &'static [&'static str] = &[
+        "kind",
+        "cluster_id",
+        "controller",
+        "controller_epoch",
+        "partitions",
+        "offline",
+        "under_replicated",
+        "moving",
+    ];
 }
 
 /// The pause between two looks at a cluster that is not healthy yet.

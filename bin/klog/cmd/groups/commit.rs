@@ -6,7 +6,7 @@ use klog_console::cluster::{self, Offsets, Partition};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::omissions;
-use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, note};
 use serde::Serialize;
 
 use super::{refusal, share};
@@ -26,17 +26,6 @@ struct OffsetChange {
 impl Row for OffsetChange {
     const HEADER: &'static [&'static str] = &["group", "topic", "partition", "from", "to", "lag"];
     const NUMBERS: &'static [&'static str] = &["partition", "from", "to", "lag"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            self.topic.clone(),
-            self.partition.to_string(),
-            or_dash(&self.from),
-            self.to.to_string(),
-            self.lag.to_string(),
-        ]
-    }
 }
 
 /// The first offsets and ends of partitions.

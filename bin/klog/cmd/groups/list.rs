@@ -7,7 +7,7 @@ use klog_client::{
 };
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
-use klog_console::output::{Row, Rows, or_dash};
+use klog_console::output::{Row, Rows};
 use klog_console::values;
 use klog_survey::lag::total_lags;
 use regex::Regex;
@@ -57,17 +57,6 @@ impl Row for ListedGroup {
         &["group", "type", "state", "protocol_type", "protocol", "members"];
     const NUMBERS: &'static [&'static str] = &["members"];
     const WIDE_ONLY: &'static [&'static str] = &["protocol_type", "protocol", "type"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            or_dash(&self.r#type),
-            or_dash(&self.state),
-            or_dash(&self.protocol_type),
-            or_dash(&self.protocol),
-            or_dash(&self.members),
-        ]
-    }
 }
 
 /// The row with `--lag`.
@@ -84,10 +73,6 @@ impl Row for GroupWithLag {
         &["group", "type", "state", "protocol_type", "protocol", "members", "lag"];
     const NUMBERS: &'static [&'static str] = &["members", "lag"];
     const WIDE_ONLY: &'static [&'static str] = ListedGroup::WIDE_ONLY;
-
-    fn cells(&self) -> Vec<String> {
-        [self.group.cells(), vec![or_dash(&self.lag)]].concat()
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

@@ -2,7 +2,7 @@
 
 use klog_base::quoted;
 use klog_client::{GroupDescription, GroupMember, GroupType, MemberAssignment};
-use klog_console::output::{ListFormat, Partitions, Row, Rows, in_short, note, or_dash};
+use klog_console::output::{ListFormat, Partitions, Row, Rows, in_short, note};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -35,17 +35,10 @@ impl Row for MemberRow {
         &["rack", "target", "epoch", "host", "instance_id", "member_id"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            self.member_id.clone(),
-            or_dash(&self.instance_id),
-            self.client_id.clone(),
-            self.host.clone(),
-            or_dash(&self.rack),
-            or_dash(&self.epoch),
-            in_short(self.assignment.as_deref().unwrap_or_default()),
-            in_short(self.target.as_deref().unwrap_or_default()),
-        ]
+        let mut cells = self.fields();
+        cells[7] = in_short(self.assignment.as_deref().unwrap_or_default());
+        cells[8] = in_short(self.target.as_deref().unwrap_or_default());
+        cells
     }
 }
 

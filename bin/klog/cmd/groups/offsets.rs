@@ -6,7 +6,7 @@ use klog_base::quoted;
 use klog_client::{Admin, Client, GroupDescription, GroupMember, GroupType, OffsetRange};
 use klog_console::cluster::{self, Offsets, Partition};
 use klog_console::connect::explain;
-use klog_console::output::{ListFormat, Row, Rows, note, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, note};
 use klog_console::{omissions, values};
 use klog_survey::lag::{self, Progress};
 use serde::Serialize;
@@ -49,20 +49,9 @@ impl Row for GroupPartition {
         &["member_id", "host", "log_start", "client_id", "log_end", "lag_ms"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            self.topic.clone(),
-            self.partition.to_string(),
-            or_dash(&self.committed),
-            or_dash(&self.log_start),
-            or_dash(&self.log_end),
-            or_dash(&self.lag),
-            or_dash(&self.lag_ms),
-            or_dash(&self.member_id),
-            or_dash(&self.client_id),
-            or_dash(&self.host),
-            if self.pending { "yes" } else { "-" }.to_owned(),
-        ]
+        let mut cells = self.fields();
+        cells[11] = if self.pending { "yes" } else { "-" }.to_owned();
+        cells
     }
 }
 

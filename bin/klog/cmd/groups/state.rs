@@ -1,7 +1,7 @@
 //! `klog groups describe --state`
 
 use klog_client::GroupDescription;
-use klog_console::output::{ListFormat, Row, Rows, or_dash};
+use klog_console::output::{ListFormat, Row, Rows};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -20,18 +20,6 @@ impl Row for StateRow {
         &["group", "type", "state", "coordinator", "protocol", "epoch", "members"];
     const NUMBERS: &'static [&'static str] = &["coordinator", "epoch", "members"];
     const WIDE_ONLY: &'static [&'static str] = &["protocol", "type", "epoch"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            self.r#type.clone(),
-            self.state.clone(),
-            self.coordinator.to_string(),
-            or_dash(&self.protocol),
-            or_dash(&self.epoch),
-            self.members.to_string(),
-        ]
-    }
 }
 
 /// Prints a line per group.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::anyhow;
 use klog_base::{TopicName, printable_message, with_causes};
 use klog_console::exit::Hint as _;
-use klog_console::output::{ListFormat, Progress, Row, Rows, count, note, or_dash, size};
+use klog_console::output::{ListFormat, Progress, Row, Rows, count, note, size};
 use klog_mirror::{
     Compared, CopyObserver, Extent, Groups, MirrorError, Partition, PieceCount, PlannedChange,
     PlannedTopic, Positions, RefusedGroups, Topic,
@@ -35,8 +35,7 @@ impl Row for Copied {
     }
 
     fn plain(&self) -> Vec<String> {
-        let numbers = [self.partitions as u64, self.records, self.bytes, self.groups as u64];
-        [self.topic.clone()].into_iter().chain(numbers.map(|it| it.to_string())).collect()
+        self.fields()
     }
 }
 
@@ -148,12 +147,6 @@ struct Planned {
 impl Row for Planned {
     const HEADER: &'static [&'static str] = &["topic", "change", "partitions", "offsets", "groups"];
     const NUMBERS: &'static [&'static str] = &["partitions", "offsets", "groups"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers =
-            [self.partitions.to_string(), self.offsets.to_string(), self.groups.to_string()];
-        [self.topic.clone(), self.change.to_owned()].into_iter().chain(numbers).collect()
-    }
 }
 
 /// Prints the result of `--dry-run`.
@@ -183,14 +176,6 @@ impl Row for ComparedRow {
     const HEADER: &'static [&'static str] =
         &["topic", "equal", "cleaned", "pending", "different", "detail"];
     const NUMBERS: &'static [&'static str] = &["equal", "cleaned", "pending", "different"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers = [self.0.equal, self.0.cleaned, self.0.pending, self.0.different];
-        let mut cells = vec![self.0.topic.clone()];
-        cells.extend(numbers.map(|number| number.to_string()));
-        cells.push(or_dash(&self.0.detail));
-        cells
-    }
 
     fn is_bad(&self) -> bool {
         self.0.pending > 0 || self.0.different > 0

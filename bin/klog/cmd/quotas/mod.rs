@@ -88,13 +88,9 @@ impl Row for Quota {
     const NUMBERS: &'static [&'static str] = &["value"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            or_dash(&self.user),
-            or_dash(&self.client_id),
-            or_dash(&self.ip),
-            self.quota.clone(),
-            or_dash(&self.value),
-        ]
+        let mut cells = self.fields();
+        cells[4] = or_dash(&self.value);
+        cells
     }
 }
 

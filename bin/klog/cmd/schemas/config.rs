@@ -3,7 +3,7 @@
 use clap::builder::NonEmptyStringValueParser;
 use klog_console::admin_args::Change;
 use klog_console::exit::advise;
-use klog_console::output::{Outcome, Row, Rows, or_dash};
+use klog_console::output::{Outcome, Row, Rows};
 use klog_console::schemas::explain;
 use klog_registry::client::{RegistryClient, RegistryError};
 use klog_registry::{Level, Mode};
@@ -52,10 +52,6 @@ struct Setting {
 
 impl Row for Setting {
     const HEADER: &'static [&'static str] = &["setting", "value", "source"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.setting.to_owned(), or_dash(&self.value), self.source.to_owned()]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

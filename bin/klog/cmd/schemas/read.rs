@@ -5,7 +5,7 @@ use std::io::IsTerminal as _;
 use anyhow::Context as _;
 use clap::builder::NonEmptyStringValueParser;
 use klog_base::printable;
-use klog_console::output::{ListFormat, Row, Rows, Stdout};
+use klog_console::output::{ListFormat, Row, Rows, Stdout, or_dash};
 use klog_console::schemas::{SubjectVersion, explain};
 use klog_query::indented;
 use klog_registry::Reference;
@@ -71,16 +71,11 @@ impl Row for Listed {
     const WIDE_ONLY: &'static [&'static str] = &["references"];
 
     fn cells(&self) -> Vec<String> {
+        let mut cells = self.fields();
         let references = self.references.iter().map(|it| format!("{}:{}", it.subject, it.version));
-        let references = Some(Vec::from_iter(references).join(",")).filter(|it| !it.is_empty());
-        let [version, id] = [self.version, self.id].map(|number| number.to_string());
-        vec![
-            self.subject.clone(),
-            version,
-            id,
-            self.r#type.to_string(),
-            references.unwrap_or("-".into()),
-        ]
+        cells[3] = self.r#type.to_string();
+        cells[4] = or_dash(&references.reduce(|all, next| all + "," + &next));
+        cells
     }
 }
 

@@ -1,7 +1,7 @@
 //! `klog schemas check-takeover`
 
 use klog_base::printable;
-use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::output::{Row, Rows, count, note};
 use klog_console::schemas::explain;
 use klog_registry::client::{Obstacle, Takeover};
 
@@ -27,10 +27,6 @@ struct ObstacleRow(Obstacle);
 impl Row for ObstacleRow {
     const HEADER: &'static [&'static str] = &["subject", "version", "problem"];
     const NUMBERS: &'static [&'static str] = &["version"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![or_dash(&self.0.subject), or_dash(&self.0.version), self.0.problem.clone()]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

@@ -171,12 +171,9 @@ impl Row for Setting {
     const WIDE_ONLY: &'static [&'static str] = &["documentation"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.key.to_owned(),
-            self.value.clone().unwrap_or_default(),
-            self.source.clone(),
-            self.documentation.to_owned(),
-        ]
+        let mut cells = self.fields();
+        cells[1] = self.value.clone().unwrap_or_default();
+        cells
     }
 }
 

@@ -5,7 +5,7 @@ use klog_client::{ConfigResource, ConfigSource};
 use klog_config::TOPIC_KEYS;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
-use klog_console::output::{Row, Rows, or_dash};
+use klog_console::output::{Row, Rows};
 use klog_console::values;
 use serde::Serialize;
 
@@ -40,16 +40,6 @@ impl Row for Config {
     const HEADER: &'static [&'static str] = &["topic", "key", "value", "source", "documentation"];
     const TEXT: &'static [&'static str] = &["value", "documentation"];
     const WIDE_ONLY: &'static [&'static str] = &["documentation"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.key.clone(),
-            or_dash(&self.value),
-            self.source.to_owned(),
-            or_dash(&self.documentation),
-        ]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

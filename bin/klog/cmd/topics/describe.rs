@@ -91,15 +91,6 @@ struct Tiers {
 impl Row for Tiers {
     const HEADER: &'static [&'static str] = &["topic", "partition", "remote", "local"];
     const NUMBERS: &'static [&'static str] = &["partition"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.remote.clone(),
-            self.local.clone(),
-        ]
-    }
 }
 
 impl DescribedPartition {
@@ -135,30 +126,9 @@ impl Row for DescribedPartition {
     const WIDE_ONLY: &'static [&'static str] =
         &["topic_id", "leader_epoch", "replicas", "leader", "size_bytes", "isr", "earliest"];
 
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            or_dash(&self.topic_id),
-            self.partition.to_string(),
-            or_dash(&self.leader),
-            or_dash(&self.leader_epoch),
-            ids(&self.replicas),
-            ids(&self.isr),
-            ids(&self.offline),
-            or_dash(&self.earliest),
-            or_dash(&self.latest),
-            or_dash(&self.size_bytes),
-        ]
-    }
-
     fn is_bad(&self) -> bool {
         self.leader.is_none() || self.isr.len() < self.replicas.len()
     }
-}
-
-fn ids(ids: &[i32]) -> String {
-    let texts: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    if texts.is_empty() { "-".to_owned() } else { texts.join(",") }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

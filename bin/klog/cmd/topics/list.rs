@@ -3,7 +3,7 @@
 use klog_base::Order as _;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
-use klog_console::output::{Row, Rows, or_dash};
+use klog_console::output::{Row, Rows};
 use klog_console::values;
 use regex::Regex;
 use serde::Serialize;
@@ -40,16 +40,6 @@ impl Row for ListedTopic {
         &["name", "id", "partitions", "replication_factor", "internal"];
     const NUMBERS: &'static [&'static str] = &["partitions", "replication_factor"];
     const WIDE_ONLY: &'static [&'static str] = &["id", "internal"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.name.clone(),
-            or_dash(&self.id),
-            self.partitions.to_string(),
-            self.replication_factor.to_string(),
-            self.internal.to_string(),
-        ]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

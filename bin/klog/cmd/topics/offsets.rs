@@ -4,7 +4,7 @@ use klog_base::TopicName;
 use klog_client::{Isolation, OffsetSpec};
 use klog_console::admin_args::{Common, admin};
 use klog_console::cluster::{self, partitions_of};
-use klog_console::output::{Row, Rows, or_dash};
+use klog_console::output::{Row, Rows};
 use klog_console::values::{self, StartPosition};
 use serde::Serialize;
 
@@ -41,16 +41,6 @@ impl Row for PartitionOffset {
         &["topic", "partition", "offset", "timestamp", "leader_epoch"];
     const NUMBERS: &'static [&'static str] = &["partition", "offset", "timestamp", "leader_epoch"];
     const WIDE_ONLY: &'static [&'static str] = &["leader_epoch"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            or_dash(&self.offset),
-            or_dash(&self.timestamp),
-            or_dash(&self.leader_epoch),
-        ]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

@@ -5,7 +5,7 @@ use klog_client::TransactionDescription;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::output::{Partitions, Row, Rows, by_topic, in_short, or_dash};
+use klog_console::output::{Partitions, Row, Rows, by_topic, in_short};
 use klog_console::{omissions, values};
 use serde::Serialize;
 
@@ -66,17 +66,9 @@ impl Row for DescribedId {
         &["started_ms", "timeout_ms", "coordinator", "producer_epoch", "producer_id"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.transactional_id.clone(),
-            self.coordinator.to_string(),
-            self.state.clone(),
-            self.producer_id.to_string(),
-            self.producer_epoch.to_string(),
-            self.timeout_ms.to_string(),
-            or_dash(&self.started_ms),
-            or_dash(&self.duration_ms),
-            in_short(&self.partitions),
-        ]
+        let mut cells = self.fields();
+        cells[8] = in_short(&self.partitions);
+        cells
     }
 }
 

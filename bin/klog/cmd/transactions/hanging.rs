@@ -9,7 +9,7 @@ use klog_console::cluster::{self, Partition};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::hints::ClusterOptions;
-use klog_console::output::{ListFormat, Row, Rows, message, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, message};
 use klog_console::{hidden, values};
 use serde::Serialize;
 
@@ -69,19 +69,6 @@ impl Row for HangingTransaction {
     const NUMBERS: &'static [&'static str] = Self::HEADER.split_at(1).1;
     const WIDE_ONLY: &'static [&'static str] =
         &["coordinator_epoch", "producer_epoch", "last_timestamp"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.producer_id.to_string(),
-            self.producer_epoch.to_string(),
-            or_dash(&self.coordinator_epoch),
-            or_dash(&self.start_offset),
-            self.last_timestamp.to_string(),
-            self.idle_ms.to_string(),
-        ]
-    }
 }
 
 fn row(open: &OpenTransaction, now: Millis) -> HangingTransaction {

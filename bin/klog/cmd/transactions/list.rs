@@ -53,15 +53,6 @@ impl Row for ListedId {
         &["transactional_id", "coordinator", "producer_id", "state"];
     const NUMBERS: &'static [&'static str] = &["coordinator", "producer_id"];
     const WIDE_ONLY: &'static [&'static str] = &["coordinator"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.transactional_id.clone(),
-            self.coordinator.to_string(),
-            self.producer_id.to_string(),
-            self.state.clone(),
-        ]
-    }
 }
 
 impl From<TransactionListing> for ListedId {

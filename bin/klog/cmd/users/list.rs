@@ -27,10 +27,6 @@ struct ListedUser {
 impl Row for ListedUser {
     const HEADER: &'static [&'static str] = &["user", "mechanism", "iterations"];
     const NUMBERS: &'static [&'static str] = &["iterations"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.user.clone(), self.mechanism.to_owned(), self.iterations.to_string()]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {

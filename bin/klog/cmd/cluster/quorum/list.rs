@@ -1,7 +1,7 @@
 //! The nodes that read the metadata log.
 
 use klog_client::{Admin, QuorumDescription, QuorumReplica};
-use klog_console::output::{ListFormat, Row, Rows, local_time, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, local_time};
 use serde::Serialize;
 
 use crate::cmd::cluster::address;
@@ -43,16 +43,7 @@ impl Row for Reader {
     }
 
     fn plain(&self) -> Vec<String> {
-        vec![
-            self.node.to_string(),
-            self.role.to_owned(),
-            or_dash(&self.address),
-            or_dash(&self.directory_id),
-            or_dash(&self.log_end),
-            or_dash(&self.lag),
-            or_dash(&self.lag_ms),
-            or_dash(&self.last_fetch_timestamp),
-        ]
+        self.fields()
     }
 }
 
