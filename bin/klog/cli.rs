@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use klog_console::admin_args;
 use klog_console::client_args::{names_servers, words_of_option};
 use klog_console::exit::{self, Hint as _, usage};
 use klog_console::invocation::Invocation;
@@ -116,22 +117,22 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Serve(args) => serve::run(args, &cli.log),
         Command::Produce(args) => produce::run(args, &cli.log),
         Command::Consume(args) => consume::run(args, &cli.log),
-        Command::Topics(args) => topics::run(args, &cli.log),
-        Command::Groups(args) => groups::run(args, &cli.log),
-        Command::Transactions(args) => transactions::run(args, &cli.log),
-        Command::Schemas(args) => schemas::run(args, &cli.log),
-        Command::Acls(args) => acls::run(args, &cli.log),
-        Command::Cluster(args) => cluster::run(args, &cli.log),
-        Command::Tokens(args) => tokens::run(args, &cli.log),
-        Command::Users(args) => users::run(args, &cli.log),
-        Command::Quotas(args) => quotas::run(args, &cli.log),
+        Command::Topics(args) => admin_args::run(&cli.log, topics::run(args)),
+        Command::Groups(args) => admin_args::run(&cli.log, groups::run(args)),
+        Command::Transactions(args) => admin_args::run(&cli.log, transactions::run(args)),
+        Command::Schemas(args) => admin_args::run(&cli.log, schemas::run(args)),
+        Command::Acls(args) => admin_args::run(&cli.log, acls::run(args)),
+        Command::Cluster(args) => admin_args::run(&cli.log, cluster::run(args, &cli.log)),
+        Command::Tokens(args) => admin_args::run(&cli.log, tokens::run(args)),
+        Command::Users(args) => admin_args::run(&cli.log, users::run(args)),
+        Command::Quotas(args) => admin_args::run(&cli.log, quotas::run(args)),
         Command::Doctor(args) => doctor::run(args, &cli.log),
         Command::Top(args) => top::run(args, &cli.log),
         Command::Export(args) => export::run(args, &cli.log),
         Command::Apply(args) => apply::run(args, &cli.log),
         Command::Mirror(args) => mirror::run(args, &cli.log),
         Command::Init(args) => init::run(&args),
-        Command::Profiles(args) => profiles::run(args, &cli.log),
+        Command::Profiles(args) => admin_args::run(&cli.log, profiles::run(args)),
         Command::DumpSegment(args) => klog_dump_segment::run(args, &cli.log),
         Command::PerfTest(args) => perf_test::run(args, &cli.log),
         Command::Simulate(args) => simulate::run(args, &cli.log),

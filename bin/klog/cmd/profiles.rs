@@ -13,9 +13,8 @@ use klog_client::{Admin, ClientConfig, PropertyError, Role, parse_properties, sh
 use klog_console::client_args::ClientArgs;
 use klog_console::connect::{Properties, connect, explain};
 use klog_console::exit::{Hint as _, usage};
-use klog_console::logging::LogArgs;
 use klog_console::output::{ListFormat, Row, Rows, note, or_dash, stop_on};
-use klog_console::{admin_args, omissions, profile, values};
+use klog_console::{omissions, profile, values};
 use serde::Serialize;
 
 /// List, create and show profiles, and choose the default
@@ -106,23 +105,21 @@ enum Command {
     },
 }
 
-pub fn run(Args { command, format }: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, async {
-        match command {
-            Command::List => list(format),
-            Command::Create { name, bootstrap_server, properties, command_config } => {
-                let (profile, timeout) = (None, None);
-                create(
-                    &name,
-                    &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
-                )
-            }
-            Command::Use { name: Some(name), .. } => use_by_default(&name),
-            Command::Use { name: None, .. } => use_none(),
-            Command::Show { name } => show(&name, format),
-            Command::Check { names, timeout } => check(names, timeout, format).await,
+pub async fn run(Args { command, format }: Args) -> anyhow::Result<()> {
+    match command {
+        Command::List => list(format),
+        Command::Create { name, bootstrap_server, properties, command_config } => {
+            let (profile, timeout) = (None, None);
+            create(
+                &name,
+                &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
+            )
         }
-    })
+        Command::Use { name: Some(name), .. } => use_by_default(&name),
+        Command::Use { name: None, .. } => use_none(),
+        Command::Show { name } => show(&name, format),
+        Command::Check { names, timeout } => check(names, timeout, format).await,
+    }
 }
 
 fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {

@@ -7,8 +7,6 @@ mod list;
 mod rule;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 
 /// List, create and delete ACLs, and explain what a user may do
 #[derive(clap::Args, Debug)]
@@ -32,12 +30,8 @@ enum Command {
     Explain(explain::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Create(args) => create::run(args).await,
         Command::Delete(args) => delete::run(args).await,

@@ -14,7 +14,7 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
-use klog_console::admin_args::{self, Common};
+use klog_console::admin_args::Common;
 use klog_console::logging::LogArgs;
 use klog_console::{named_configs, values};
 use klog_survey::address;
@@ -61,11 +61,7 @@ enum Command {
     Scrub(scrub::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args, log))
-}
-
-async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     match args.command {
         None => match args.can_stop {
             Some(node) => can_stop::run(&args.common, node, args.wait).await,

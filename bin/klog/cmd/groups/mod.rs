@@ -20,8 +20,7 @@ mod state;
 
 use clap::Subcommand;
 use klog_client::Admin;
-use klog_console::logging::LogArgs;
-use klog_console::{admin_args, cluster, named_configs};
+use klog_console::{cluster, named_configs};
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]
@@ -50,12 +49,8 @@ enum Command {
     Import(import::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Describe(args) => describe::run(args).await,
         Command::Reset(args) => reset::run(args).await,

@@ -6,8 +6,6 @@ mod set;
 mod unset;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 use klog_console::output::{Row, or_dash};
 use klog_quota::{Part, QuotaEntity};
 use serde::{Serialize, Serializer};
@@ -40,12 +38,8 @@ enum Command {
     Unset(unset::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Set(args) => set::run(args).await,
         Command::Unset(args) => unset::run(args).await,

@@ -7,8 +7,6 @@ mod submit;
 mod takeover;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 use klog_console::output::ListFormat;
 use klog_console::schemas::{RegistryOnlyArgs, no_registry};
 use klog_registry::client::RegistryClient;
@@ -56,12 +54,8 @@ impl Common {
     }
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => read::list(args).await,
         Command::Get(args) => read::get(args).await,
         Command::Register(args) => submit::register(args).await,

@@ -7,9 +7,7 @@ mod list;
 use clap::Subcommand;
 use klog_base::ErrorCode;
 use klog_client::ClientError;
-use klog_console::admin_args;
 use klog_console::exit::advise;
-use klog_console::logging::LogArgs;
 
 /// List, create, renew and expire delegation tokens
 ///
@@ -35,12 +33,8 @@ enum Command {
     Expire(change::ExpireArgs),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Create(args) => create::run(args).await,
         Command::Renew(args) => change::renew(args).await,

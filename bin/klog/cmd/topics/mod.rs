@@ -19,9 +19,7 @@ mod untiering;
 use clap::Subcommand;
 use klog_base::{ErrorCode, TopicId, TopicName};
 use klog_client::{Admin, ClientError, ConfigEntry, ConfigResource, ConfigSource};
-use klog_console::admin_args;
 use klog_console::connect::explain;
-use klog_console::logging::LogArgs;
 
 /// List, create, describe, change and delete topics
 #[derive(clap::Args, Debug)]
@@ -53,12 +51,8 @@ enum Command {
     Recall(recall::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Create(args) => create::run(args).await,
         Command::Clone(args) => clone::run(args).await,

@@ -7,8 +7,6 @@ mod hanging;
 mod list;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 
 /// List, describe and abort transactions, and find hanging ones
 #[derive(clap::Args, Debug)]
@@ -32,12 +30,8 @@ enum Command {
     Abort(abort::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Describe(args) => describe::run(args).await,
         Command::Hanging(args) => hanging::run(args).await,
