@@ -243,9 +243,21 @@ pub enum Checked<T> {
     Closed,
 }
 
-impl<T> Checked<T> {
+impl<T: 'static> Checked<T> {
     pub fn partly(complete: impl FnOnce(&mut T) + Send + 'static) -> Checked<T> {
         Checked::Partly(Box::new(complete))
+    }
+
+    /// Allows the rest of a request, and adds a refusal of each item to a list of the response.
+    pub fn except<I: Send + 'static, R: 'static>(
+        refused: Vec<I>,
+        refusal: impl FnMut(I) -> R + Send + 'static,
+        list: fn(&mut T) -> &mut Vec<R>,
+    ) -> Checked<T> {
+        if refused.is_empty() {
+            return Checked::Allowed;
+        }
+        Checked::partly(move |response| list(response).extend(refused.into_iter().map(refusal)))
     }
 }
 

@@ -94,14 +94,9 @@ impl Guarded for CreatePartitionsRequest {
             checked.map_err(|code| unless_repeated(repeated.contains(&topic.name), code))
         });
         keep_first(&mut refused, |topic| topic.name.clone());
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (CreatePartitionsTopic, i16)| {
             CreatePartitionsTopicResult { name: topic.name, error_code, ..Default::default() }
         };
-        Checked::partly(move |response: &mut CreatePartitionsResponse| {
-            response.results.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.results)
     }
 }

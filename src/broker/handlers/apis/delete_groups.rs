@@ -53,16 +53,11 @@ impl Guarded for DeleteGroupsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<DeleteGroupsResponse> {
         let refused =
             take_refused(&mut self.groups_names, |group| access.check(DELETE_GROUP, group));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(group_id, error_code)| DeletableGroupResult {
             group_id,
             error_code,
             ..Default::default()
         };
-        Checked::partly(move |response: &mut DeleteGroupsResponse| {
-            response.results.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.results)
     }
 }

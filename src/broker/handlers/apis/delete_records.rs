@@ -236,9 +236,6 @@ impl Guarded for DeleteRecordsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<DeleteRecordsResponse> {
         let refused =
             take_refused(&mut self.topics, |topic| access.check(DELETE_RECORDS, &topic.name));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (DeleteRecordsTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| DeleteRecordsPartitionResult {
@@ -250,8 +247,6 @@ impl Guarded for DeleteRecordsRequest {
             let partitions = partitions.collect();
             DeleteRecordsTopicResult { name: topic.name, partitions, ..Default::default() }
         };
-        Checked::partly(move |response: &mut DeleteRecordsResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }

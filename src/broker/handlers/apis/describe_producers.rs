@@ -59,9 +59,6 @@ impl Guarded for DescribeProducersRequest {
     fn authorize(&mut self, access: &Access) -> Checked<DescribeProducersResponse> {
         let refused =
             take_refused(&mut self.topics, |topic| access.check(DESCRIBE_PRODUCERS, &topic.name));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (TopicRequest, i16)| {
             let partitions = topic.partition_indexes.iter().map(|index| PartitionResponse {
                 partition_index: *index,
@@ -71,8 +68,6 @@ impl Guarded for DescribeProducersRequest {
             let partitions = partitions.collect();
             TopicResponse { name: topic.name, partitions, ..Default::default() }
         };
-        Checked::partly(move |response: &mut DescribeProducersResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }

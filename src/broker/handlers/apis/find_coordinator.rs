@@ -148,9 +148,6 @@ impl Guarded for FindCoordinatorRequest {
         let refused = take_refused(&mut self.coordinator_keys, |key| {
             access.check(right, if is_share { CLUSTER_NAME } else { key })
         });
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(key, error_code)| Coordinator {
             key,
             node_id: -1,
@@ -158,8 +155,6 @@ impl Guarded for FindCoordinatorRequest {
             error_code,
             ..Default::default()
         };
-        Checked::partly(move |response: &mut FindCoordinatorResponse| {
-            response.coordinators.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.coordinators)
     }
 }

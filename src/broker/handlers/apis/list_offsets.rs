@@ -275,9 +275,6 @@ impl Guarded for ListOffsetsRequest {
     fn authorize(&mut self, access: &Access) -> Checked<ListOffsetsResponse> {
         let refused =
             take_refused(&mut self.topics, |topic| access.check(LIST_OFFSETS, &topic.name));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (ListOffsetsTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| ListOffsetsPartitionResponse {
@@ -288,8 +285,6 @@ impl Guarded for ListOffsetsRequest {
             let partitions = partitions.collect();
             ListOffsetsTopicResponse { name: topic.name, partitions, ..Default::default() }
         };
-        Checked::partly(move |response: &mut ListOffsetsResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }

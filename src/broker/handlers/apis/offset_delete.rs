@@ -59,9 +59,6 @@ impl Guarded for OffsetDeleteRequest {
         }
         let refused =
             take_refused(&mut self.topics, |topic| access.check(DELETE_OFFSET, &topic.name));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (OffsetDeleteRequestTopic, i16)| {
             let partitions =
                 topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
@@ -72,8 +69,6 @@ impl Guarded for OffsetDeleteRequest {
             let partitions = partitions.collect();
             OffsetDeleteResponseTopic { name: topic.name, partitions, ..Default::default() }
         };
-        Checked::partly(move |response: &mut OffsetDeleteResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }

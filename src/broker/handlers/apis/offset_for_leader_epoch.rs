@@ -59,9 +59,6 @@ impl Guarded for OffsetForLeaderEpochRequest {
         }
         let refused =
             take_refused(&mut self.topics, |topic| access.check(FIND_EPOCH, &topic.topic));
-        if refused.is_empty() {
-            return Checked::Allowed;
-        }
         let refusal = |(topic, error_code): (OffsetForLeaderTopic, i16)| {
             let partitions = topic.partitions.iter().map(|partition| EpochEndOffset {
                 partition: partition.partition,
@@ -71,8 +68,6 @@ impl Guarded for OffsetForLeaderEpochRequest {
             let partitions = partitions.collect();
             OffsetForLeaderTopicResult { topic: topic.topic, partitions, ..Default::default() }
         };
-        Checked::partly(move |response: &mut OffsetForLeaderEpochResponse| {
-            response.topics.extend(refused.into_iter().map(refusal));
-        })
+        Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }

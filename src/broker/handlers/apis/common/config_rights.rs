@@ -102,9 +102,6 @@ macro_rules! alter {
                     });
                     checked.map_err(|code| unless_repeated(repeated.contains(&key(resource)), code))
                 });
-                if refused.is_empty() {
-                    return Checked::Allowed;
-                }
                 let refusal = move |(resource, error_code): ($module::AlterConfigsResource, i16)| $module::AlterConfigsResourceResponse {
                     error_code,
                     error_message: Some(messages.remove(&key(&resource)).unwrap_or_default().into()),
@@ -112,9 +109,7 @@ macro_rules! alter {
                     resource_name: resource.resource_name,
                     ..Default::default()
                 };
-                Checked::partly(move |response: &mut $module::$response| {
-                    response.responses.extend(refused.into_iter().map(refusal));
-                })
+                Checked::except(refused, refusal, |response| &mut response.responses)
             }
         }
     )*};
