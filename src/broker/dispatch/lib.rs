@@ -5,6 +5,7 @@
 //! lose.
 
 pub mod authorization;
+mod blocking;
 pub mod dispatch;
 pub mod fetch;
 pub mod leader_hints;
@@ -16,6 +17,7 @@ pub mod quorum_api;
 mod served;
 
 pub use self::authorization::{Access, Authorizer, Right};
+pub use self::blocking::blocking_or_panic;
 pub use self::dispatch::Call;
 pub use self::node::Node;
 pub use self::served::{Listeners, Served};

@@ -18,6 +18,7 @@ use super::{copies, takeover};
 use klog_base::{Protection, with_causes};
 use klog_config::{BrokerConfig, ClusterConfig, Topology};
 use klog_connections::{NodeLinks, SaslListeners, endpoints};
+use klog_dispatch::blocking_or_panic;
 use klog_interbroker::{
     self as cluster, RegisterError, Registered, last_broker_epoch, new_incarnation, observe,
 };
@@ -180,12 +181,4 @@ pub(crate) fn note_registration(os: &Os, dirs: &[Arc<LogDir>], epoch: i64, serve
             tracing::debug!(error = %with_causes(&error), "cannot note the broker epoch");
         }
     }
-}
-
-/// Runs `work` on the blocking pool. Its panic continues here.
-pub(crate) async fn blocking_or_panic<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> T {
-    let done = klog_os::blocking(work).await;
-    done.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }

@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use super::roles::blocking_or_panic;
 use super::start_error::StartError;
 use klog_config::{BrokerConfig, Listener as Address, Topology};
 use klog_connections::{SecuredListener, listener_tls};
+use klog_dispatch::blocking_or_panic;
 use klog_net::{BindError, ConnectionLimits, Listener};
 use klog_os::Os;
 

@@ -3,9 +3,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::roles::blocking_or_panic;
 use super::start::Broker;
-use klog_dispatch::Node;
+use klog_dispatch::{Node, blocking_or_panic};
 use klog_image::{BrokerChange, ClusterCommand, Command};
 use klog_log::StorageError;
 use klog_partition::close;

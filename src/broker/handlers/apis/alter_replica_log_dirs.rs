@@ -14,7 +14,7 @@ use crate::authorization::{Access, Checked, Guarded};
 use crate::table::ALTER_LOG_DIRS;
 use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
 use klog_connections::Reply;
-use klog_dispatch::{Call, Node};
+use klog_dispatch::{Call, Node, blocking_or_panic};
 use klog_partition::dir_moves;
 use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsRequest,
@@ -28,10 +28,8 @@ const MAX_NAME: usize = 255 - ".0123456789abcdef0123456789abcdef-future".len();
 pub fn handle(call: Call<AlterReplicaLogDirsRequest>) -> Reply<AlterReplicaLogDirsResponse> {
     let Call { node, request, .. } = call;
     Reply::later(async move {
-        match klog_os::blocking(move || move_all(&node, &request)).await {
-            Ok(results) => AlterReplicaLogDirsResponse { results, ..Default::default() },
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        }
+        let results = blocking_or_panic(move || move_all(&node, &request)).await;
+        AlterReplicaLogDirsResponse { results, ..Default::default() }
     })
 }
 

@@ -15,7 +15,7 @@ use crate::authorization::{Access, Checked, Guarded, take_refused};
 use crate::table::DELETE_RECORDS;
 use klog_base::{ErrorCode, Millis, Offset, millis, with_causes};
 use klog_connections::Reply;
-use klog_dispatch::{Call, Node, partition_lookup};
+use klog_dispatch::{Call, Node, blocking_or_panic, partition_lookup};
 use klog_log::ReadError;
 use klog_partition::{DeletionReport, Partition, Waiter, WakeOn};
 use klog_wire::delete_records::{
@@ -40,11 +40,8 @@ pub fn handle(call: Call<DeleteRecordsRequest>) -> Reply<DeleteRecordsResponse> 
     Reply::later(async move {
         delete_in_bucket(&node, &mut request).await;
         let on_leader = node.clone();
-        let deleted = klog_os::blocking(move || delete_all(&on_leader, request)).await;
-        let (mut response, deleted) = match deleted {
-            Ok(done) => done,
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        };
+        let (mut response, deleted) =
+            blocking_or_panic(move || delete_all(&on_leader, request)).await;
         if node.cluster.is_some() {
             wait_for_followers(&node, &mut response, &deleted, deadline).await;
         }

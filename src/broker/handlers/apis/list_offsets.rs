@@ -11,7 +11,7 @@ use crate::authorization::{Access, Checked, Guarded, repeated, take_refused};
 use crate::table::LIST_OFFSETS;
 use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
 use klog_connections::Reply;
-use klog_dispatch::{Call, Node, partition_lookup};
+use klog_dispatch::{Call, Node, blocking_or_panic, partition_lookup};
 use klog_log::{Log, ReadError};
 use klog_partition::{Partition, RemoteOffset};
 use klog_replica::Replica;
@@ -88,12 +88,7 @@ pub fn handle(call: Call<ListOffsetsRequest>) -> Reply<ListOffsetsResponse> {
     if !searches {
         return Reply::ready(look_up(&node, version, request));
     }
-    Reply::later(async move {
-        match klog_os::blocking(move || look_up(&node, version, request)).await {
-            Ok(response) => response,
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        }
-    })
+    Reply::later(blocking_or_panic(move || look_up(&node, version, request)))
 }
 
 /// The lookups in tiered partitions that the local log cannot answer alone.
@@ -125,10 +120,7 @@ async fn look_up_in_both_tiers(
     };
     let wanted: HashMap<_, _> = remote_lookups(&node, &request).map(by_id).collect();
     let local = node.clone();
-    let mut response = match klog_os::blocking(move || look_up(&local, version, request)).await {
-        Ok(response) => response,
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-    };
+    let mut response = blocking_or_panic(move || look_up(&local, version, request)).await;
     let mut lookups = Vec::new();
     for topic in &mut response.topics {
         for answer in topic.partitions.iter_mut().filter(|answer| answer.error_code == 0) {

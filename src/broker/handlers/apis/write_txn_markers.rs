@@ -7,7 +7,7 @@ use klog_auth::CLUSTER_NAME;
 use klog_base::ErrorCode;
 use klog_connections::Reply;
 use klog_coordinator::{Durable, Marker};
-use klog_dispatch::{Call, Node};
+use klog_dispatch::{Call, Node, blocking_or_panic};
 use klog_partition::Unacknowledged;
 use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerPartitionResult, WritableTxnMarkerResult,
@@ -22,11 +22,7 @@ pub fn handle(call: Call<WriteTxnMarkersRequest>) -> Reply<WriteTxnMarkersRespon
     let Call { node, request, .. } = call;
     // There may be many markers, each of which is a write to a log.
     Reply::later(async move {
-        let written = klog_os::blocking(move || write_all(&node, request)).await;
-        let (mut response, waits) = match written {
-            Ok(written) => written,
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        };
+        let (mut response, waits) = blocking_or_panic(move || write_all(&node, request)).await;
         for ([marker, topic, at], written) in waits {
             if let Err(error) = written.acknowledged().await {
                 response.markers[marker].topics[topic].partitions[at].error_code =
