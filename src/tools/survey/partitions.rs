@@ -15,15 +15,6 @@ pub enum Lack {
     UnderReplicated,
 }
 
-impl Lack {
-    pub fn name(self) -> &'static str {
-        match self {
-            Lack::Offline => "offline",
-            Lack::UnderReplicated => "under-replicated",
-        }
-    }
-}
-
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub struct PartitionRow {
     pub kind: &'static str,
