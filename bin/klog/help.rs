@@ -32,9 +32,9 @@ pub fn print_overview(klog: &clap::Command, is_mistake: bool) -> ExitCode {
         message(text);
         return Kind::Usage.into();
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(format!("{text}\n").as_bytes());
-    out.flush().map_or_else(|error| exit::report(&error), |()| ExitCode::SUCCESS)
+    Stdout::new()
+        .print(format!("{text}\n"))
+        .map_or_else(|error| exit::report(&error), |()| ExitCode::SUCCESS)
 }
 
 /// Prints the long help of a command.
@@ -43,10 +43,7 @@ pub fn print_overview(klog: &clap::Command, is_mistake: bool) -> ExitCode {
 /// If stdout cannot be written.
 pub fn print(command: &mut clap::Command) -> anyhow::Result<()> {
     let help = command.render_long_help();
-    let is_coloured =
-        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let is_coloured = Stdout::is_coloured();
     let text = if is_coloured { help.ansi().to_string() } else { help.to_string() };
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }

@@ -52,8 +52,6 @@ impl Outcome {
             }
             ListFormat::Table | ListFormat::Plain => printable_message(&did),
         };
-        self.out.buffer().extend_from_slice(line.as_bytes());
-        self.out.buffer().push(b'\n');
-        self.out.flush()
+        self.out.print(line + "\n")
     }
 }

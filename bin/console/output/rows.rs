@@ -244,9 +244,8 @@ pub fn set_wide(wide: bool) {
 }
 
 fn screen() -> Screen {
-    let stdout = std::io::stdout();
-    let coloured = anstream::AutoStream::choice(&stdout) != anstream::ColorChoice::Never;
-    Screen { width: terminal::width(&stdout), wide: WIDE.load(Relaxed), coloured }
+    let width = terminal::width(&std::io::stdout());
+    Screen { width, wide: WIDE.load(Relaxed), coloured: Stdout::is_coloured() }
 }
 
 /// Keeps a text in one line of a table's cell: it is not broken at its spaces.

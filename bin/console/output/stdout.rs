@@ -89,4 +89,18 @@ impl Stdout {
             other => other.context("cannot write to stdout"),
         }
     }
+
+    /// Writes `text` at once.
+    ///
+    /// # Errors
+    /// As [`Self::flush`].
+    pub fn print(&mut self, text: impl AsRef<[u8]>) -> anyhow::Result<()> {
+        self.waiting.extend_from_slice(text.as_ref());
+        self.flush()
+    }
+
+    /// Whether text for stdout may have colours.
+    pub fn is_coloured() -> bool {
+        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never
+    }
 }

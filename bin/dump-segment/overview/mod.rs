@@ -112,7 +112,6 @@ fn directory(overview: &Overview, broker: Option<i32>, format: ListFormat) -> an
         rows.push(row)?;
         return rows.finish();
     }
-    let mut out = Stdout::new();
     let state = match (broker, row.stopped_cleanly) {
         (Some(pid), _) if pid > 0 => format!("in use by process {pid}"),
         (Some(_), _) => "in use by a broker".to_owned(),
@@ -128,8 +127,7 @@ fn directory(overview: &Overview, broker: Option<i32>, format: ListFormat) -> an
         count(row.partitions, "partition"),
         size(row.size_bytes),
     );
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }
 
 #[derive(Serialize)]

@@ -8,7 +8,6 @@ use super::log_stats::{LogStats, Segment, damage_of};
 const LISTED: usize = 6;
 
 pub fn print(log_stats: &LogStats) -> anyhow::Result<()> {
-    let mut out = Stdout::new();
     let mut text = format!("{}\n", log_stats.path);
     let times = match (log_stats.min_timestamp, log_stats.max_timestamp) {
         (None, None) => "-".to_owned(),
@@ -62,8 +61,7 @@ pub fn print(log_stats: &LogStats) -> anyhow::Result<()> {
     }
     text.push('\n');
     text.push_str(&segments(&log_stats.of_segments));
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }
 
 /// Lists all segments of a short log. For a long log, lists the first, the last and some damaged

@@ -148,8 +148,7 @@ fn print(findings: &[Finding], format: ListFormat) -> anyhow::Result<()> {
         findings.iter().try_for_each(|finding| rows.push(FindingRow(finding)))?;
         return rows.finish();
     }
-    let is_coloured =
-        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let is_coloured = Stdout::is_coloured();
     let mut text = String::new();
     for alike in findings.chunk_by(|a, b| (a.severity, a.check) == (b.severity, b.check)) {
         let shown = if alike[0].severity == Severity::Note { usize::MAX } else { SHOWN };
@@ -166,9 +165,7 @@ fn print(findings: &[Finding], format: ListFormat) -> anyhow::Result<()> {
             writeln!(text, "and {more} more of {}: --format plain shows all\n", next.check)?;
         }
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }
 
 /// Breaks a text at its spaces, for the column behind the labels.

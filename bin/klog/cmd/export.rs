@@ -86,7 +86,5 @@ async fn export(args: Args, shows_progress: bool) -> anyhow::Result<()> {
         Format::Yaml => export.yaml(),
         Format::Json => export.json(),
     };
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }

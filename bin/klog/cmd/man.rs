@@ -33,9 +33,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         // Without `man` the help has the same texts.
         return if open(&page)? { Ok(()) } else { help::print(&mut command) };
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(&page);
-    out.flush()
+    Stdout::new().print(&page)
 }
 
 /// Shows a page with the pager of `man`; false if there is no such program.

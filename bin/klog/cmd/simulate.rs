@@ -147,8 +147,7 @@ impl Screen {
 
     fn print(&mut self, text: &str) -> anyhow::Result<()> {
         self.progress.finish();
-        self.out.buffer().extend_from_slice(text.as_bytes());
-        self.out.flush()?;
+        self.out.print(text)?;
         self.progress = Progress::of_time(self.shown, None);
         Ok(())
     }

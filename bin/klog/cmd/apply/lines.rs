@@ -29,8 +29,7 @@ pub fn print(steps: &[Step], dry_run: bool, format: ListFormat) -> anyhow::Resul
         lines.try_for_each(|line| rows.push(LineRow { line, dry_run }))?;
         return rows.finish();
     }
-    let is_coloured =
-        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let is_coloured = Stdout::is_coloured();
     let paint = |colour: AnsiColor| if is_coloured { colour.on_default() } else { Style::new() };
     let mut text = String::new();
     for line in lines {
@@ -46,7 +45,5 @@ pub fn print(steps: &[Step], dry_run: bool, format: ListFormat) -> anyhow::Resul
             writeln!(text, "  {style}! {}{style:#}", printable(warning.as_bytes()))?;
         }
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }

@@ -210,9 +210,7 @@ fn summary(
     if row.moving > 0 {
         line.push(format!("{} moving", row.moving));
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(items(&line).as_bytes());
-    out.flush()
+    Stdout::new().print(items(&line))
 }
 
 fn print_partitions(partitions: &[PartitionRow], format: ListFormat) -> anyhow::Result<()> {

@@ -95,7 +95,6 @@ fn run_node(
 /// others.
 fn confirm(file: Option<&Path>, config: &BrokerConfig, others: &str) -> anyhow::Result<()> {
     let file = file.map_or(String::new(), |path| format!("{}: ", path.display()));
-    let mut out = Stdout::new();
     let role = match (&config.cluster, config.controller_sockets.first()) {
         (Some(cluster), _) => {
             format!("a broker in the cluster of the controllers {}", cluster.controllers.join(", "))
@@ -111,8 +110,7 @@ fn confirm(file: Option<&Path>, config: &BrokerConfig, others: &str) -> anyhow::
         "{file}the configuration is valid\nnode {} is {role}\n{certificates}{others}",
         config.node_id
     );
-    out.buffer().extend_from_slice(report.as_bytes());
-    out.flush()
+    Stdout::new().print(report)
 }
 
 /// Loads the certificates of the listeners, tries the node's own login, and describes each certificate in a line.

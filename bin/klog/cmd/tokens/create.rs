@@ -64,11 +64,9 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         token.owner,
         local_time(Some(token.expires.0))
     ));
-    let mut out = Stdout::new();
     let properties = format!(
         "sasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \
          username=\"{id}\" password=\"{password}\" tokenauth=\"true\";\n"
     );
-    out.buffer().extend_from_slice(properties.as_bytes());
-    out.flush()
+    Stdout::new().print(properties)
 }

@@ -8,6 +8,7 @@ use crossterm::event::{self, Event, KeyCode, KeyModifiers};
 use klog_base::with_causes;
 use klog_client::Client;
 use klog_console::exit::{Ended, Kind};
+use klog_console::output::Stdout;
 use ratatui::DefaultTerminal;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 use tokio::time::MissedTickBehavior;
@@ -91,8 +92,7 @@ async fn show(
     list: List,
     interval: Duration,
 ) -> anyhow::Result<()> {
-    let is_coloured =
-        anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never;
+    let is_coloured = Stdout::is_coloured();
     let mut terminal = FullScreen::enter().context("cannot use the terminal")?;
     let mut events = read_events().context("cannot read the keyboard")?;
     let (mut view, mut failure) = (View::new(list), None::<String>);

@@ -127,7 +127,5 @@ async fn pass_log(id: u16, log: ChildStderr) {
 
 /// The cluster runs on if nothing reads its lines.
 fn print(line: &str) {
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(format!("{line}\n").as_bytes());
-    let _ = out.flush();
+    let _ = Stdout::new().print(format!("{line}\n"));
 }
