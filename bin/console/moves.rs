@@ -77,18 +77,15 @@ impl MoveCommand {
 
     fn print(&self, plan: &MovePlan) -> anyhow::Result<()> {
         let dry_run = self.dry_run;
-        let mut rows = Rows::new(self.format);
-        for one in &plan.moves {
-            rows.push(MoveRow {
-                topic: one.partition.0.to_string(),
-                partition: one.partition.1,
-                from: one.from.clone(),
-                to: one.to.clone(),
-                copy_bytes: one.copy_bytes(),
-                dry_run,
-            })?;
-        }
-        rows.finish()?;
+        let rows = plan.moves.iter().map(|one| MoveRow {
+            topic: one.partition.0.to_string(),
+            partition: one.partition.1,
+            from: one.from.clone(),
+            to: one.to.clone(),
+            copy_bytes: one.copy_bytes(),
+            dry_run,
+        });
+        Rows::of(self.format, rows)?.finish()?;
         if !plan.moves.is_empty() {
             let would = if dry_run { "would move" } else { "moving" };
             let partitions = count(plan.moves.len(), "partition");

@@ -251,9 +251,8 @@ impl Row for PartitionRow {
 }
 
 fn list(args: &Args, partitions: &[Partition]) -> anyhow::Result<()> {
-    let mut rows = Rows::new(args.list_format());
-    for Partition { topic, number, folder, manifest } in partitions {
-        rows.push(PartitionRow {
+    let rows =
+        partitions.iter().map(|Partition { topic, number, folder, manifest }| PartitionRow {
             topic: topic.document.name.clone(),
             partition: *number,
             earliest: manifest.start,
@@ -263,9 +262,8 @@ fn list(args: &Args, partitions: &[Partition]) -> anyhow::Result<()> {
             newest_at: manifest.entries.last().map(|last| last.newest_ms),
             deleted: topic.document.is_deleted,
             url: folder.url().to_string(),
-        })?;
-    }
-    rows.finish()
+        });
+    Rows::of(args.list_format(), rows)?.finish()
 }
 
 async fn verify(

@@ -121,9 +121,7 @@ fn producers(disk: &dyn Disk, path: &Path, listing: &mut FileListing) -> anyhow:
     let entries = snapshot_entries(read(disk, path)?.into());
     let mut rows = listing.rows(path)?;
     let file = path.display().to_string();
-    for entry in entries.iter().flatten() {
-        rows.push(ProducerRow::of(&file, entry))?;
-    }
+    rows.extend(entries.iter().flatten().map(|entry| ProducerRow::of(&file, entry)))?;
     rows.flush()?;
     let Err(why) = entries else {
         return rows.finish_or(|| "no producers".to_owned());
@@ -226,9 +224,7 @@ fn pairs(
 ) -> anyhow::Result<()> {
     let mut rows = listing.rows(path)?;
     let file = path.display().to_string();
-    for (key, value) in pairs {
-        rows.push(Property { file: file.clone(), key, value })?;
-    }
+    rows.extend(pairs.into_iter().map(|(key, value)| Property { file: file.clone(), key, value }))?;
     rows.finish()
 }
 

@@ -102,6 +102,16 @@ impl<R: Row> Rows<R> {
         }
     }
 
+    /// A list that begins with these rows.
+    ///
+    /// # Errors
+    /// If stdout cannot be written.
+    pub fn of(format: ListFormat, first: impl IntoIterator<Item = R>) -> anyhow::Result<Rows<R>> {
+        let mut rows = Rows::new(format);
+        rows.extend(first)?;
+        Ok(rows)
+    }
+
     /// An empty list that may become long: its table comes in pieces.
     pub fn streamed(format: ListFormat) -> Rows<R> {
         Rows { rows_per_table: STREAMED_ROWS, ..Rows::new(format) }
@@ -129,6 +139,14 @@ impl<R: Row> Rows<R> {
         }
         self.out.buffer().push(b'\n');
         self.out.spill()
+    }
+
+    /// Adds several rows.
+    ///
+    /// # Errors
+    /// If stdout cannot be written.
+    pub fn extend(&mut self, rows: impl IntoIterator<Item = R>) -> anyhow::Result<()> {
+        rows.into_iter().try_for_each(|row| self.push(row))
     }
 
     /// Prints the rest.

@@ -108,9 +108,7 @@ fn directory(overview: &Overview, broker: Option<i32>, format: ListFormat) -> an
         size_bytes: overview.partitions.iter().map(PartitionView::bytes).sum(),
     };
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        rows.push(row)?;
-        return rows.finish();
+        return Rows::of(format, [row])?.finish();
     }
     let state = match (broker, row.stopped_cleanly) {
         (Some(pid), _) if pid > 0 => format!("in use by process {pid}"),

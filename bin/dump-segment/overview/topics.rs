@@ -189,8 +189,6 @@ pub(super) fn partitions(overview: &Overview, format: ListFormat) -> anyhow::Res
         empty => format!("partitions ({empty} empty ones are not shown)"),
     };
     let mut rows = section(format, &title, shown.is_empty())?;
-    for view in shown {
-        rows.push(PartitionRow::of(view))?;
-    }
+    rows.extend(shown.into_iter().map(PartitionRow::of))?;
     rows.finish()
 }

@@ -144,9 +144,7 @@ impl Row for FindingRow<'_> {
 
 fn print(findings: &[Finding], format: ListFormat) -> anyhow::Result<()> {
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        findings.iter().try_for_each(|finding| rows.push(FindingRow(finding)))?;
-        return rows.finish();
+        return Rows::of(format, findings.iter().map(FindingRow))?.finish();
     }
     let is_coloured = Stdout::is_coloured();
     let mut text = String::new();

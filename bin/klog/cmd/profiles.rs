@@ -328,9 +328,8 @@ fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
 
 fn show(name: &str, format: ListFormat) -> anyhow::Result<()> {
     let file = profile::file(name)?;
-    let mut rows = Rows::new(format);
-    properties_in(&file)?.into_iter().try_for_each(|property| rows.push(property))?;
-    rows.finish_or(|| format!("{} has no properties", file.display()))
+    Rows::of(format, properties_in(&file)?)?
+        .finish_or(|| format!("{} has no properties", file.display()))
 }
 
 #[derive(Default, Serialize)]

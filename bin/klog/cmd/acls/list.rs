@@ -34,10 +34,8 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         pattern: if args.on.is_some() { PatternFilter::Match } else { PatternFilter::Any },
         ..AclFilter::default()
     };
-    let mut rows = Rows::new(args.common.format);
-    for acl in &admin.list_acls(&filter).await.map_err(explain)? {
-        rows.push(Listed::from(acl))?;
-    }
+    let acls = admin.list_acls(&filter).await.map_err(explain)?;
+    let rows = Rows::of(args.common.format, acls.iter().map(Listed::from))?;
     rows.finish_or(|| match filter == AclFilter::default() {
         true => "no ACLs yet: `klog acls create` makes one".to_owned(),
         false => "no ACL matches: `klog acls list` shows all".to_owned(),

@@ -23,11 +23,9 @@ impl Row for LineRow<'_> {
 /// # Errors
 /// If stdout cannot be written.
 pub fn print(steps: &[Step], dry_run: bool, format: ListFormat) -> anyhow::Result<()> {
-    let mut lines = steps.iter().flat_map(|step| &step.lines);
+    let lines = steps.iter().flat_map(|step| &step.lines);
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        lines.try_for_each(|line| rows.push(LineRow { line, dry_run }))?;
-        return rows.finish();
+        return Rows::of(format, lines.map(|line| LineRow { line, dry_run }))?.finish();
     }
     let is_coloured = Stdout::is_coloured();
     let paint = |colour: AnsiColor| if is_coloured { colour.on_default() } else { Style::new() };

@@ -48,19 +48,16 @@ pub async fn run(common: &Common, node: i32, wait: Option<Duration>) -> anyhow::
         note(format!("node {node} can stop: the quorum and all partitions continue without it"));
         return Ok(());
     }
-    let mut rows = Rows::new(common.format);
-    for outage in found.iter().cloned() {
-        rows.push(match outage {
-            Outage::Quorum { .. } => OutageRow { stops: "quorum", topic: None, partition: None },
-            Outage::Offline { topic, partition } => {
-                OutageRow { stops: "offline", topic: Some(topic), partition: Some(partition) }
-            }
-            Outage::Writes { topic, partition } => {
-                OutageRow { stops: "writes", topic: Some(topic), partition: Some(partition) }
-            }
-        })?;
-    }
-    rows.finish()?;
+    let rows = found.iter().cloned().map(|outage| match outage {
+        Outage::Quorum { .. } => OutageRow { stops: "quorum", topic: None, partition: None },
+        Outage::Offline { topic, partition } => {
+            OutageRow { stops: "offline", topic: Some(topic), partition: Some(partition) }
+        }
+        Outage::Writes { topic, partition } => {
+            OutageRow { stops: "writes", topic: Some(topic), partition: Some(partition) }
+        }
+    });
+    Rows::of(common.format, rows)?.finish()?;
     let hint = "`klog cluster` shows nodes that are down or behind; `klog topics alter TOPIC -r 3` adds replicas";
     Err(advise(anyhow!(describe(node, &found)), hint))
 }

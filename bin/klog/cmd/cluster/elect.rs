@@ -58,9 +58,7 @@ impl Row for Election {
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let admin = admin(&args.common).await?;
     let plan = plan(&admin, &args).await?;
-    let mut rows = Rows::new(args.common.format);
-    plan.iter().try_for_each(|election| rows.push(election.clone()))?;
-    rows.finish()?;
+    Rows::of(args.common.format, plan.iter().cloned())?.finish()?;
     let partitions = count(plan.len(), "partition");
     if plan.is_empty() || args.destroy.change.dry_run {
         match plan.is_empty() {

@@ -68,11 +68,8 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     if !args.set.is_empty() {
         return set(&admin, &args.set, &features, dry_run, args.common.format).await;
     }
-    let mut rows = Rows::new(args.common.format);
-    for feature in features.into_values() {
-        rows.push(feature)?;
-    }
-    rows.finish_or(|| "the cluster has no features".to_owned())
+    Rows::of(args.common.format, features.into_values())?
+        .finish_or(|| "the cluster has no features".to_owned())
 }
 
 /// The features by name. The levels are those that all brokers support.

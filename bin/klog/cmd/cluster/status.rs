@@ -129,11 +129,7 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     let voters = look.quorum().map_or(1, |quorum| quorum.voters.len());
     let Look { client, survey, nodes, partitions } = look;
     summary(&client, &survey, &partitions, common.format)?;
-    let mut rows = Rows::new(common.format);
-    for node in nodes {
-        rows.push(node)?;
-    }
-    rows.finish()?;
+    Rows::of(common.format, nodes)?.finish()?;
     print_partitions(&partitions, common.format)?;
     if let Some(reason) = survey.disks_withheld() {
         note_withheld("sizes and disks", reason);
@@ -192,9 +188,7 @@ fn summary(
         moving: survey.moving.len(),
     };
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        rows.push(row)?;
-        return rows.finish();
+        return Rows::of(format, [row])?.finish();
     }
     let controller = match (&survey.controllers, row.controller) {
         (Controllers::Missing, _) => "none".to_owned(),
@@ -219,9 +213,7 @@ fn print_partitions(partitions: &[PartitionRow], format: ListFormat) -> anyhow::
     if format == ListFormat::Table && !partitions.is_empty() {
         rows.title("\npartitions with a problem")?;
     }
-    for partition in partitions.iter().take(shown).cloned() {
-        rows.push(partition)?;
-    }
+    rows.extend(partitions.iter().take(shown).cloned())?;
     rows.finish()?;
     if partitions.len() > shown {
         let more = count(partitions.len() - shown, "more partition");

@@ -122,11 +122,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         }
         return rows.finish_or(answer);
     }
-    let mut rows = Rows::new(args.common.format);
-    for group in groups {
-        rows.push(group)?;
-    }
-    rows.finish_or(answer)
+    Rows::of(args.common.format, groups)?.finish_or(answer)
 }
 
 /// Brokers before 2.6 tell a group's state only in its description.

@@ -84,9 +84,7 @@ pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<
             };
             note(format!("group {name} has no members{join}"));
         }
-        for member in &group.members {
-            rows.push(row(&group.group, member))?;
-        }
+        rows.extend(group.members.iter().map(|member| row(&group.group, member)))?;
     }
     rows.finish()
 }

@@ -27,17 +27,14 @@ impl Row for StateRow {
 /// # Errors
 /// If stdout cannot be written.
 pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<()> {
-    let mut rows = Rows::new(format);
-    for group in groups {
-        rows.push(StateRow {
-            group: group.group.clone(),
-            r#type: group.kind.to_string(),
-            state: group.state.to_string(),
-            coordinator: group.coordinator,
-            protocol: group.protocol.clone(),
-            epoch: group.epoch,
-            members: group.members.len(),
-        })?;
-    }
-    rows.finish()
+    let rows = groups.iter().map(|group| StateRow {
+        group: group.group.clone(),
+        r#type: group.kind.to_string(),
+        state: group.state.to_string(),
+        coordinator: group.coordinator,
+        protocol: group.protocol.clone(),
+        epoch: group.epoch,
+        members: group.members.len(),
+    });
+    Rows::of(format, rows)?.finish()
 }

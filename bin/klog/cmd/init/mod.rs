@@ -114,9 +114,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
     if !dry_run {
         write_all(&files, args.renew)?;
     }
-    let mut rows = Rows::new(args.format);
-    files.into_iter().try_for_each(|file| rows.push(NewFile { dry_run, ..file }))?;
-    rows.finish()?;
+    Rows::of(args.format, files.into_iter().map(|file| NewFile { dry_run, ..file }))?.finish()?;
     match dry_run {
         true => note("nothing was written"),
         false => next_steps.iter().for_each(note),

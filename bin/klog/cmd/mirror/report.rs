@@ -76,9 +76,8 @@ impl Report {
         if !is_complete && self.records == 0 {
             return Ok(());
         }
-        let mut rows = Rows::new(format);
-        self.topics.into_values().try_for_each(|copied| rows.push(copied))?;
-        rows.finish_or(|| "the source has no topics that you may see".to_owned())
+        Rows::of(format, self.topics.into_values())?
+            .finish_or(|| "the source has no topics that you may see".to_owned())
     }
 }
 
@@ -193,9 +192,7 @@ pub fn print_comparison(compared: Vec<Compared>, format: ListFormat) -> anyhow::
         true => "the column detail names the first difference of each topic",
         false => "the same command without --verify copies the pending records",
     };
-    let mut rows = Rows::new(format);
-    compared.into_iter().try_for_each(|row| rows.push(row))?;
-    rows.finish()?;
+    Rows::of(format, compared)?.finish()?;
     match bad {
         0 => Ok(()),
         _ => Err(anyhow!("the sides differ in {}", count(bad, "topic"))).hint(hint),

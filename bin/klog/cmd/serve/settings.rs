@@ -182,14 +182,11 @@ impl Row for Setting {
 /// # Errors
 /// If stdout cannot be written.
 pub fn print(config: &BrokerConfig) -> anyhow::Result<()> {
-    let mut rows = Rows::new(ListFormat::Table);
-    for Key { name, doc, .. } in BrokerConfig::keys() {
-        rows.push(Setting {
-            key: name,
-            value: config.get(name).map(|it| klog_base::unless_secret(name, &it).to_owned()),
-            source: config.source(name).to_string(),
-            documentation: doc,
-        })?;
-    }
-    rows.finish()
+    let rows = BrokerConfig::keys().into_iter().map(|Key { name, doc, .. }| Setting {
+        key: name,
+        value: config.get(name).map(|it| klog_base::unless_secret(name, &it).to_owned()),
+        source: config.source(name).to_string(),
+        documentation: doc,
+    });
+    Rows::of(ListFormat::Table, rows)?.finish()
 }

@@ -55,9 +55,6 @@ impl Row for ListedToken {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let tokens = admin(&args.common).await?.list_tokens().await.map_err(explain)?;
-    let mut rows = Rows::new(args.common.format);
-    for token in &tokens {
-        rows.push(ListedToken::from(token))?;
-    }
-    rows.finish_or(|| "no tokens yet: `klog tokens create` creates one".to_owned())
+    Rows::of(args.common.format, tokens.iter().map(ListedToken::from))?
+        .finish_or(|| "no tokens yet: `klog tokens create` creates one".to_owned())
 }

@@ -55,15 +55,12 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         None => "",
     };
     topics.order_by(|a, b| a.name.cmp(&b.name));
-    let mut rows = Rows::new(args.common.format);
-    for topic in topics {
-        rows.push(ListedTopic {
-            name: topic.name.to_string(),
-            id: known_id(topic.id),
-            partitions: topic.partitions,
-            replication_factor: topic.replication_factor,
-            internal: topic.internal,
-        })?;
-    }
-    rows.finish_or(|| answer.to_owned())
+    let rows = topics.into_iter().map(|topic| ListedTopic {
+        name: topic.name.to_string(),
+        id: known_id(topic.id),
+        partitions: topic.partitions,
+        replication_factor: topic.replication_factor,
+        internal: topic.internal,
+    });
+    Rows::of(args.common.format, rows)?.finish_or(|| answer.to_owned())
 }

@@ -78,9 +78,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     let filtered = filter != TransactionFilter::default();
     let all = admin.list_transactions(&filter).await.map_err(explain)?;
     let may_be_hidden = all.is_empty() && klog_console::cluster::is_restricted(&admin).await;
-    for listed in all {
-        rows.push(ListedId::from(listed))?;
-    }
+    rows.extend(all.into_iter().map(ListedId::from))?;
     rows.finish_or(|| match filtered {
         true => "no transactional id matches: `klog transactions list` shows all".to_owned(),
         false if may_be_hidden => "no transactional ids that this user may describe".to_owned(),
