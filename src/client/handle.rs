@@ -332,6 +332,16 @@ impl Client {
         });
     }
 
+    /// Sends a request to one broker, once.
+    pub(super) async fn call_broker<R: Request>(
+        &self,
+        broker: i32,
+        request: &R,
+    ) -> Result<R::Response, ClientError> {
+        let connection = self.broker(broker, Purpose::General).await?;
+        Ok(connection.call(request, self.config().request_timeout).await?)
+    }
+
     /// Sends a request to any broker. Retriable errors are retried within `api_timeout`.
     ///
     /// # Errors

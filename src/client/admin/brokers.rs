@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::super::error::ClientError;
-use super::super::handle::Purpose;
 use super::{Admin, BrokerInfo};
 use klog_base::Order as _;
 use klog_net::RequestConnection;
@@ -81,8 +80,7 @@ impl Admin {
             }],
             ..DescribeConfigsRequest::default()
         };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         let Some(result) = response.results.first() else { return Ok(None) };
         let message = result.error_message.as_deref();
         ClientError::check(result.error_code, message, || format!("broker {name}"))?;

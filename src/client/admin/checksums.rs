@@ -75,8 +75,7 @@ impl Admin {
         let (name, partitions) = (topic.as_str().into(), vec![wanted]);
         let topics = vec![ListOffsetsTopic { name, partitions, ..Default::default() }];
         let request = ListOffsetsRequest { replica_id: DEBUGGING, topics, ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let code = found.map_or(ErrorCode::UnknownServerError.to_wire(), |it| it.error_code);
         ClientError::check(code, None, || format!("{topic}[{partition}] on broker {broker}"))?;

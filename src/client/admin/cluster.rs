@@ -1,7 +1,6 @@
 //! Describes the cluster, its brokers, their log directories and features.
 
 use super::super::error::ClientError;
-use super::super::handle::Purpose;
 use super::Admin;
 use klog_base::Order as _;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
@@ -146,8 +145,7 @@ impl Admin {
     /// If the broker does not answer, or refuses.
     pub async fn describe_log_dirs_of(&self, broker: i32) -> Result<Vec<LogDir>, ClientError> {
         let request = DescribeLogDirsRequest { topics: None, ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         ClientError::check(response.error_code, None, || format!("broker {broker}"))?;
         let dirs = response.results.iter().map(|dir| {
             let path = dir.log_dir.to_string();
@@ -175,8 +173,7 @@ impl Admin {
     /// If the broker does not answer, or refuses.
     pub async fn bucket_failure(&self, broker: i32) -> Result<Option<String>, ClientError> {
         let request = DescribeLogDirsRequest { topics: Some(Vec::new()), ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         ClientError::check(response.error_code, None, || format!("broker {broker}"))?;
         let reason = response.unknown_tags.klog().map(|text| String::from_utf8_lossy(text));
         Ok(reason.map(|text| text.replace(char::is_control, " ")))
@@ -195,9 +192,7 @@ impl Admin {
     /// # Errors
     /// If the broker does not answer, or refuses.
     pub async fn describe_features_of(&self, broker: i32) -> Result<Features, ClientError> {
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let timeout = self.client.config().request_timeout;
-        features(&connection.call(&api_versions(), timeout).await?)
+        features(&self.client.call_broker(broker, &api_versions()).await?)
     }
 }
 

@@ -1,7 +1,6 @@
 //! Describes and changes the configs of topics and brokers.
 
 use super::super::error::{ClientError, Withheld};
-use super::super::handle::Purpose;
 use super::Admin;
 use klog_base::{ErrorCode, Order as _};
 use klog_wire::Request;
@@ -217,10 +216,7 @@ impl Admin {
     ) -> Result<R::Response, ClientError> {
         match resource.broker() {
             None => self.client.call_any_broker(request).await,
-            Some(id) => {
-                let connection = self.client.broker(id, Purpose::General).await?;
-                Ok(connection.call(request, self.client.config().request_timeout).await?)
-            }
+            Some(id) => self.client.call_broker(id, request).await,
         }
     }
 }

@@ -273,8 +273,7 @@ impl Admin {
                 timeout_ms: self.broker_timeout_ms(),
                 ..DeleteRecordsRequest::default()
             };
-            let connection = self.client.broker(leader, Purpose::General).await?;
-            let response = connection.call(&request, self.client.config().request_timeout).await?;
+            let response = self.client.call_broker(leader, &request).await?;
             for key in keys {
                 let topics = response.topics.iter().filter(|t| *t.name == *key.topic);
                 let partition = topics
@@ -334,8 +333,7 @@ impl Admin {
                 topics: topics.into_iter().map(topic).collect(),
                 ..DescribeProducersRequest::default()
             };
-            let connection = self.client.broker(broker, Purpose::General).await?;
-            let response = connection.call(&request, self.client.config().request_timeout).await?;
+            let response = self.client.call_broker(broker, &request).await?;
             for topic in &response.topics {
                 let Ok(name) = TopicName::new(&topic.name) else { continue };
                 for partition in &topic.partitions {

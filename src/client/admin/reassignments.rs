@@ -1,6 +1,5 @@
 //! Moves the replicas of partitions to other brokers (KIP-455) and log directories (KIP-113).
 
-use super::super::handle::Purpose;
 use super::partitions::{PerPartition, partition_error};
 use super::{Admin, is_not_controller};
 use crate::error::ClientError;
@@ -39,8 +38,7 @@ impl Admin {
         let topics = vec![AlterReplicaLogDirTopic { name, partitions, ..Default::default() }];
         let dirs = vec![AlterReplicaLogDir { path: path.into(), topics, ..Default::default() }];
         let request = AlterReplicaLogDirsRequest { dirs, ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         let mut results = response.results.iter().flat_map(|topic| &topic.partitions);
         results.try_for_each(|it| ClientError::check(it.error_code, None, || path.to_owned()))
     }

@@ -7,7 +7,6 @@ use super::super::super::error::ClientError;
 use super::super::Admin;
 use super::describe::host;
 use super::{GroupDescription, GroupMember, GroupState, GroupType, checked};
-use crate::handle::Purpose;
 use crate::{Isolation, OffsetSpec};
 use klog_base::{ErrorCode, Order as _, TopicName, group_by_topic};
 use klog_net::RequestConnection;
@@ -96,8 +95,7 @@ impl Admin {
             topics: Some(Vec::new()),
             unknown_tags: UnknownTags::klog_flag(true),
         };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         ClientError::check(response.error_code, None, || format!("broker {broker}"))?;
         let loss = |entry: &[u8]| {
             let (records, names) = str::from_utf8(entry).ok()?.split_once(' ')?;

@@ -3,7 +3,6 @@
 
 use super::super::super::coordinator::CoordinatorType;
 use super::super::super::error::ClientError;
-use super::super::super::handle::Purpose;
 use super::super::{Admin, millis};
 use super::{OpenTransaction, PerId};
 use klog_base::ErrorCode;
@@ -77,8 +76,7 @@ impl Admin {
             ..WritableTxnMarker::default()
         };
         let request = WriteTxnMarkersRequest { markers: vec![marker], ..Default::default() };
-        let connection = self.client.broker(leader, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(leader, &request).await?;
         let topics = response.markers.iter().flat_map(|marker| &marker.topics);
         let partition = topics.flat_map(|topic| &topic.partitions).next();
         let code = partition
