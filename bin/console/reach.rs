@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klog_base::TopicName;
+use klog_base::{TopicName, host_port};
 use klog_client::{Admin, BrokerInfo, Client, ClientConfig, Dialer};
 
 /// Time limit for a connection.
@@ -68,7 +68,7 @@ async fn advertised(
 
 async fn check(dialer: Dialer, broker: BrokerInfo) -> Result<(), Unreachable> {
     let BrokerInfo { id, host, port, .. } = broker;
-    let address = klog_survey::address(&host, port);
+    let address = host_port(&host, port);
     let cause = match tokio::time::timeout(ACCEPT, dialer.connect(&address)).await {
         Ok(Ok(_)) => return Ok(()),
         Ok(Err(cause)) => cause.to_string(),

@@ -220,11 +220,7 @@ impl Admin {
         &self,
         endpoint: &QuorumEndpoint,
     ) -> Result<Vec<(i32, QuorumEndpoint)>, ClientError> {
-        let host = match endpoint.host.contains(':') {
-            true => format!("[{}]", endpoint.host),
-            false => endpoint.host.clone(),
-        };
-        let address = format!("{host}:{}", endpoint.port);
+        let address = klog_base::host_port(&endpoint.host, endpoint.port);
         let settings = self.client.config().connection();
         let connection = Arc::new(RequestConnection::open(&address, &settings).await?);
         let request = DescribeClusterRequest {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use klog_auth::Acl;
-use klog_base::{Millis, with_causes};
+use klog_base::{Millis, host_port, with_causes};
 use klog_client::{
     Admin, Client, ClientConfig, ClientError, ConfigEntry, ConfigResource, Isolation, LogDir,
     OffsetSpec, OpenTransaction, Reassignment, Withheld,
@@ -15,7 +15,7 @@ use klog_survey::nodes::{self, NodeRow};
 use klog_survey::offsets::{self, Edge, Readings};
 use klog_survey::probe::{Probe, probe};
 use klog_survey::settings::{self, Configs};
-use klog_survey::{Controllers, Survey, address};
+use klog_survey::{Controllers, Survey};
 use tokio::time::Instant;
 
 use super::stalls::Stalls;
@@ -98,7 +98,7 @@ impl Facts {
         let bootstrap = probe(&config, &config.bootstrap).await;
         let first = bootstrap.iter().find_map(|probe| probe.cluster.as_ref().ok());
         let brokers = first.map_or(&[][..], |cluster| &cluster.brokers);
-        let addresses = Vec::from_iter(brokers.iter().map(|it| address(&it.host, it.port)));
+        let addresses = Vec::from_iter(brokers.iter().map(|it| host_port(&it.host, it.port)));
         let advertised = probe(&config, &addresses).await;
         let advertised = Vec::from_iter(brokers.iter().map(|it| it.id).zip(advertised));
 

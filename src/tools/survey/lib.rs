@@ -245,14 +245,6 @@ async fn ask(admin: &Admin, broker: i32) -> Option<Told> {
     Some(Told { dirs, withheld, klog_version, bucket_failure, at })
 }
 
-/// `host:port`, with brackets around an IPv6 address.
-pub fn address(host: &str, port: impl std::fmt::Display) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
-    }
-}
-
 /// Runs the futures at the same time, and returns their results in any order.
 async fn at_once<T: Send + 'static>(
     futures: impl Iterator<Item = impl Future<Output = T> + Send + 'static>,

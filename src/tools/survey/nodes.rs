@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use klog_base::host_port;
 use klog_client::{LogDir, QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
 use serde::Serialize;
 
-use super::{Controllers, Survey, Told, address};
+use super::{Controllers, Survey, Told};
 
 /// A voter that fetches later than this is not running, or cut off. Kafka's controllers fetch at least
 /// every 500 ms.
@@ -175,7 +176,7 @@ fn registered(
     NodeRow {
         role: Some(if vote.is_some() { "broker,controller" } else { "broker" }),
         rack: info.rack.clone(),
-        address: Some(address(&info.host, info.port)),
+        address: Some(host_port(&info.host, info.port)),
         version: told.and_then(|told| Some(format!("klog {}", told.klog_version.as_ref()?))),
         leads: Some(duties.leads),
         replicas: duties.replicas,
@@ -189,7 +190,7 @@ fn registered(
 fn readers(quorum: &QuorumDescription) -> impl Iterator<Item = NodeRow> {
     let voters = quorum.voters.iter().map(|voter| {
         let endpoint = voter.endpoints.first();
-        let address = endpoint.map(|endpoint| address(&endpoint.host, endpoint.port));
+        let address = endpoint.map(|endpoint| host_port(&endpoint.host, endpoint.port));
         let state = voter_state(voter, quorum);
         NodeRow { role: Some("controller"), address, ..unregistered(voter.id, state) }
     });

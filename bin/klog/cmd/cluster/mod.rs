@@ -17,7 +17,6 @@ use clap::Subcommand;
 use klog_console::admin_args::Common;
 use klog_console::logging::LogArgs;
 use klog_console::{named_configs, values};
-use klog_survey::address;
 
 /// Show the state of the cluster; change its nodes and settings
 ///

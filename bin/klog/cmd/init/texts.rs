@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
+use klog_base::host_port;
 use klog_console::exit::{Hint as _, usage};
 use rustls::pki_types::DnsName;
 
@@ -30,16 +31,12 @@ impl Node {
 
     /// The address of the listener whose port is so much above the one for clients.
     pub fn address(&self, above: u16) -> String {
-        address(&self.host, self.port + above)
+        host_port(&self.host, self.port + above)
     }
 
     fn is_loopback(&self) -> bool {
         self.host == "localhost" || self.host.parse().is_ok_and(|it: IpAddr| it.is_loopback())
     }
-}
-
-fn address(host: &str, port: u16) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 /// The nodes of `HOST:PORT`s.
@@ -137,7 +134,7 @@ pub fn config(node: &Node, nodes: &[Node], layout: &Layout, password: &str) -> S
     let listeners = |host: &str| {
         let named = [("CLIENTS", 0), ("CONTROLLER", CONTROLLER), ("NODES", NODES)];
         named
-            .map(|(name, above)| format!("{name}://{}", address(host, node.port + above)))
+            .map(|(name, above)| format!("{name}://{}", host_port(host, node.port + above)))
             .join(",")
     };
     let bound = match (node.is_loopback(), node.host.contains(':')) {

@@ -1,6 +1,7 @@
 //! Adds a voter to the quorum, or removes one.
 
 use anyhow::Context as _;
+use klog_base::host_port;
 use klog_client::{
     Admin, ClientError, ConnectionError, QuorumDescription, QuorumEndpoint, QuorumReplica,
 };
@@ -12,7 +13,6 @@ use klog_survey::stopping;
 use serde::Serialize;
 
 use super::describe;
-use crate::cmd::cluster::address;
 
 /// A controller, as the user names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ pub async fn add(
     };
     let directory_id = known_directory(observer)?;
     let endpoint = endpoint(admin, &quorum, node).await?;
-    let at = address(&endpoint.host, endpoint.port);
+    let at = host_port(&endpoint.host, endpoint.port);
     let mut outcome = Outcome::new(dry_run, format);
     if !dry_run {
         let added = admin.add_voter(id, directory_id, &[endpoint]).await;

@@ -1,10 +1,9 @@
 //! The nodes that read the metadata log.
 
+use klog_base::host_port;
 use klog_client::{Admin, QuorumDescription, QuorumReplica};
 use klog_console::output::{ListFormat, Row, Rows, local_time};
 use serde::Serialize;
-
-use crate::cmd::cluster::address;
 
 #[derive(Serialize)]
 struct Reader {
@@ -71,7 +70,7 @@ fn reader(quorum: &QuorumDescription, replica: &QuorumReplica, role: &'static st
     Reader {
         node: replica.id,
         role,
-        address: endpoint.map(|endpoint| address(&endpoint.host, endpoint.port)),
+        address: endpoint.map(|endpoint| host_port(&endpoint.host, endpoint.port)),
         directory_id: replica.directory_id.map(|id| id.to_string()),
         log_end: replica.log_end_offset,
         lag: behind(|it| it.log_end_offset),
