@@ -294,10 +294,7 @@ async fn verify(
             verified += 1;
         }
         // Retention may have deleted segments meanwhile.
-        let start = match found.is_empty() {
-            true => 0,
-            false => Manifest::of_partition(folder).await?.start,
-        };
+        let start = if found.is_empty() { 0 } else { Manifest::of_partition(folder).await?.start };
         let is_deleted = |(offset, error): &(i64, RemoteError)| {
             start > manifest.start
                 && *offset < start

@@ -20,10 +20,7 @@ type SyntaxError = (usize, String);
 /// Reads `key: value` lines of YAML. Returns all entries that can be read, and all problems.
 pub fn parse_yaml(text: &str) -> (Vec<Entry>, Vec<ConfigError>) {
     // Carriage returns alone also end lines.
-    let mut text = match text.contains('\n') {
-        true => text.to_owned(),
-        false => text.replace('\r', "\n"),
-    };
+    let mut text = if text.contains('\n') { text.to_owned() } else { text.replace('\r', "\n") };
     let mut problems: Vec<SyntaxError> = Vec::new();
     let mut mapping = serde_yaml::Mapping::new();
     for _ in 0..MAX_PASSES {

@@ -66,10 +66,7 @@ impl Verifier {
             )
             .map_err(|cause| self.explain(cause, &details, intermediates))?;
         }
-        match self.verify_hostname {
-            true => check_name(&parsed, &details, server_name),
-            false => Ok(()),
-        }
+        if self.verify_hostname { check_name(&parsed, &details, server_name) } else { Ok(()) }
     }
 
     fn explain(

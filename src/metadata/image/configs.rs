@@ -75,10 +75,7 @@ impl ConfigScope {
             ConfigScope::Group(_) => broker.check_group(name, value),
             ConfigScope::Broker(id) => {
                 Some(check_dynamic(name, value, id.is_empty()).and_then(|()| {
-                    match name == CORDONED_LOG_DIRS {
-                        true => broker.check_cordoned(value),
-                        false => Ok(()),
-                    }
+                    if name == CORDONED_LOG_DIRS { broker.check_cordoned(value) } else { Ok(()) }
                 }))
             }
         };

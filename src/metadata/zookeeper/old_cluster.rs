@@ -174,10 +174,7 @@ impl fmt::Display for OldCluster {
         ];
         let some = counts.iter().filter(|(count, _)| *count > 0);
         let some: Vec<String> = some.map(|(count, what)| format!("{count} {what}")).collect();
-        match some.is_empty() {
-            true => f.write_str("no topics"),
-            false => f.write_str(&some.join(", ")),
-        }
+        if some.is_empty() { f.write_str("no topics") } else { f.write_str(&some.join(", ")) }
     }
 }
 

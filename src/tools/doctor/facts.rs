@@ -279,10 +279,7 @@ impl Cluster {
             let partitions = Vec::from_iter(partitions);
             open.extend(admin.open_transactions(&partitions, Some(leader), idle_since).await?);
         }
-        match open.is_empty() {
-            true => Ok(open),
-            false => admin.hanging_transactions(open).await,
-        }
+        if open.is_empty() { Ok(open) } else { admin.hanging_transactions(open).await }
     }
 
     /// Judges brokers, not partitions: under a throttle, some partitions wait while others copy.

@@ -47,10 +47,7 @@ fn read(call: Call<ConsumerGroupHeartbeatRequest>) -> Heartbeat {
     let client_id = client_id.unwrap_or_default();
     let needs_id = version == 0 && request.member_id.is_empty() && request.member_epoch == 0;
     Heartbeat {
-        member_id: match needs_id {
-            true => new_member_id(&node, &client_id),
-            false => request.member_id,
-        },
+        member_id: if needs_id { new_member_id(&node, &client_id) } else { request.member_id },
         epoch: request.member_epoch,
         instance_id: request.instance_id,
         rack_id: request.rack_id,

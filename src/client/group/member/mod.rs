@@ -159,10 +159,7 @@ impl Member {
             self.lose_partitions();
             self.state = MemberState::PollTimedOut;
         }
-        let idle = match self.polling {
-            true => now + FOREVER,
-            false => poll_by,
-        };
+        let idle = if self.polling { now + FOREVER } else { poll_by };
         match self.state {
             // Until the session expires, a static member's partitions stay reserved for it.
             MemberState::PollTimedOut if self.config.is_static => Step::Wait(now + FOREVER),

@@ -288,17 +288,11 @@ impl ClassicGroup {
                 None => Err(ErrorCode::UnknownMemberId),
             };
         }
-        match self.members.contains_key(member) {
-            true => Ok(()),
-            false => Err(ErrorCode::UnknownMemberId),
-        }
+        if self.members.contains_key(member) { Ok(()) } else { Err(ErrorCode::UnknownMemberId) }
     }
 
     fn check_generation(&self, generation: i32) -> Result<(), ErrorCode> {
-        match generation == self.generation {
-            true => Ok(()),
-            false => Err(ErrorCode::IllegalGeneration),
-        }
+        if generation == self.generation { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
     }
 
     /// Deletes the group.

@@ -182,10 +182,7 @@ impl ConsumerGroup {
     pub fn check_fetch(&self, id: Option<&ByteString>, epoch: i32) -> Result<(), ErrorCode> {
         let Some(id) = id.filter(|_| epoch >= 0) else { return Ok(()) };
         let member = self.persisted.members.get(id).ok_or(ErrorCode::UnknownMemberId)?;
-        match epoch == member.current.epoch {
-            true => Ok(()),
-            false => Err(ErrorCode::StaleMemberEpoch),
-        }
+        if epoch == member.current.epoch { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
     }
 }
 

@@ -148,10 +148,7 @@ fn write_key(key: &str, out: &mut Vec<u8>) {
 /// The message of a field, of its items, or of the values of its map.
 fn element(field: &FieldDescriptor) -> Option<MessageDescriptor> {
     let message = field.kind().as_message()?.clone();
-    match field.is_map() {
-        true => message.get_field(2)?.kind().as_message().cloned(),
-        false => Some(message),
-    }
+    if field.is_map() { message.get_field(2)?.kind().as_message().cloned() } else { Some(message) }
 }
 
 /// Changes nothing if it fails.

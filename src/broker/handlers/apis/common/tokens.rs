@@ -20,10 +20,7 @@ pub(crate) const NO_TIME: i64 = -1;
 
 /// Only a client that has proved who it is can have tokens, and a token cannot make others.
 pub(crate) fn check_client(origin: &Origin) -> Result<(), ErrorCode> {
-    match origin.may_use_tokens() {
-        true => Ok(()),
-        false => Err(ErrorCode::DelegationTokenRequestNotAllowed),
-    }
+    if origin.may_use_tokens() { Ok(()) } else { Err(ErrorCode::DelegationTokenRequestNotAllowed) }
 }
 
 fn command(node: &Node, change: TokenChange) -> Command {
