@@ -24,7 +24,6 @@ use serde::Serialize;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog profiles list
   klog profiles use prod"

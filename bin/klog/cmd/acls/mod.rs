@@ -12,7 +12,6 @@ use clap::Subcommand;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog acls create --allow User:alice --do read --on topic:orders --on 'group:billing-*'
   klog acls explain User:alice write topic:orders"

@@ -23,11 +23,7 @@ use klog_console::{named_configs, values};
 /// Without a command, klog shows the nodes, the active controller, and partitions that lack a leader
 /// or a replica. The exit code is 1 if anything is wrong.
 #[derive(clap::Args, Debug)]
-#[command(
-    args_conflicts_with_subcommands = true,
-    disable_help_subcommand = true,
-    after_long_help = status::HELP
-)]
+#[command(args_conflicts_with_subcommands = true, after_long_help = status::HELP)]
 pub struct Args {
     #[command(subcommand)]
     command: Option<Command>,

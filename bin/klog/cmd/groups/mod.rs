@@ -26,7 +26,6 @@ use klog_console::{cluster, named_configs};
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog groups list --lag
   klog groups describe billing

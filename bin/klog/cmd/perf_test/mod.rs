@@ -29,7 +29,6 @@ use klog_console::signals::Signals;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog perf-test produce --topic load --partitions 6 --duration 30s
   klog perf-test end-to-end --topic load --rate 10000 --duration 1m --warmup 5s --hdr load.hlog"

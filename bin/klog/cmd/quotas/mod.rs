@@ -14,7 +14,6 @@ use serde::{Serialize, Serializer};
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Quotas, each per broker and second:
   producer_byte_rate        bytes that clients produce
   consumer_byte_rate        bytes that clients fetch

@@ -17,7 +17,6 @@ use klog_registry::client::RegistryClient;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog schemas register orders-value order.avsc --registry http://127.0.0.1:8081
   klog schemas list --profile production"

@@ -15,7 +15,6 @@ use klog_console::exit::advise;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog tokens create --max-life 12h
   klog tokens list"

@@ -25,7 +25,6 @@ use klog_console::connect::explain;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog topics create events -p 6 -c retention.ms=86400000
   klog topics list"

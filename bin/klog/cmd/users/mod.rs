@@ -13,7 +13,6 @@ use serde::Serialize;
 #[derive(clap::Args, Debug)]
 #[command(
     arg_required_else_help = true,
-    disable_help_subcommand = true,
     after_long_help = "Examples:
   klog users create alice
   klog users list"
