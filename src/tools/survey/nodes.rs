@@ -39,21 +39,6 @@ pub enum State {
 }
 
 impl State {
-    pub fn name(self) -> &'static str {
-        match self {
-            State::Online => "online",
-            State::Observer => "observer",
-            State::Fenced => "fenced",
-            State::Offline => "offline",
-            State::Unreachable => "unreachable",
-            State::DiskFailed => "disk-failed",
-            State::DiskFull => "disk-full",
-            State::SameAddress => "same-address",
-            State::BucketFailed => "bucket-failed",
-            State::Unknown => "unknown",
-        }
-    }
-
     fn is_wrong(self) -> bool {
         match self {
             State::Online | State::Observer | State::Unknown => false,
@@ -65,6 +50,12 @@ impl State {
             | State::SameAddress
             | State::BucketFailed => true,
         }
+    }
+}
+
+impl std::fmt::Display for State {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.serialize(f)
     }
 }
 

@@ -208,7 +208,7 @@ impl Listed for NodeTraffic {
             Cell::Exact(Some(node.node.into())),
             Cell::Text(or_dash(&node.address)),
             Cell::Text(or_dash(&node.role)),
-            Cell::Text(node.state.name().to_owned()),
+            Cell::Text(node.state.to_string()),
             node.leads.map_or(Cell::Exact(None), number),
             number(node.replicas),
             Cell::Amount(self.rate.records),
