@@ -1,10 +1,30 @@
-//! Refuses mistyped keys of configs. Brokers unset any key, and accept any key for themselves.
+//! Changes and sources of configs, and the refusal of mistyped keys. Brokers unset any key, and
+//! accept any key for themselves.
 
-use klog_client::{ConfigEntry, ConfigOwner};
+use klog_client::{ConfigChange, ConfigEntry, ConfigOp, ConfigOwner, ConfigSource};
 use klog_config::{BrokerConfig, CLIENT_METRICS_KEYS, GROUP_KEYS, broker_key, nearest};
 
 use crate::exit::{advise, usage};
 use crate::output::message;
+
+/// Sets `key`, or unsets it if there is no value.
+pub fn change(key: &str, value: Option<&str>) -> ConfigChange {
+    let op = if value.is_some() { ConfigOp::Set } else { ConfigOp::Delete };
+    ConfigChange { name: key.to_owned(), op, value: value.map(str::to_owned) }
+}
+
+/// The place that sets a config. `broker` is the command's word for a single broker.
+pub fn source(source: ConfigSource, broker: &'static str) -> &'static str {
+    match source {
+        ConfigSource::Topic => "topic",
+        ConfigSource::DynamicBroker => broker,
+        ConfigSource::DynamicDefaultBroker => "cluster",
+        ConfigSource::StaticBroker => "file",
+        ConfigSource::Default => "default",
+        ConfigSource::BrokerLogger => "logger",
+        ConfigSource::Other(_) => "unknown",
+    }
+}
 
 /// Refuses the broker's name for a topic's config. The brokers judge all other keys.
 ///

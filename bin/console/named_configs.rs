@@ -2,7 +2,7 @@
 //! the metrics of clients.
 
 use clap::builder::NonEmptyStringValueParser;
-use klog_client::{ConfigChange, ConfigOp, ConfigOwner, ConfigSource};
+use klog_client::{ConfigChange, ConfigOwner, ConfigSource};
 use klog_survey::queues::QueueConfigs;
 use serde::Serialize;
 
@@ -86,13 +86,8 @@ async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyho
             .iter()
             .try_for_each(|key| config_keys::check_unset_for_owner(kind, key, &described))?;
     }
-    let set = set.into_iter().map(|(name, value)| ConfigChange {
-        name,
-        op: ConfigOp::Set,
-        value: Some(value),
-    });
-    let unset =
-        unset.into_iter().map(|name| ConfigChange { name, op: ConfigOp::Delete, value: None });
+    let set = set.iter().map(|(key, value)| config_keys::change(key, Some(value)));
+    let unset = unset.iter().map(|key| config_keys::change(key, None));
     let changes = Vec::from_iter(set.chain(unset));
     if let Some(name) = name.as_ref().filter(|_| !changes.is_empty()) {
         admin.alter_configs_of((kind, name), &changes, dry_run).await.map_err(explain)?;

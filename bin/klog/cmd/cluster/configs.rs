@@ -1,7 +1,7 @@
 //! `klog cluster configs`
 
 use anyhow::Context as _;
-use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
+use klog_client::{Admin, ConfigResource, ConfigSource};
 use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
 use klog_console::connect::explain;
 use klog_console::exit::{Hint as _, advise, usage};
@@ -139,7 +139,7 @@ async fn list(
                 node,
                 key: config.name,
                 value: config.value,
-                source: source(config.source),
+                source: config_keys::source(config.source, "node"),
                 read_only: config.read_only,
                 documentation: known.or(config.documentation),
             })?;
@@ -152,19 +152,6 @@ async fn list(
         }
         Some(node) => format!("node {node} has only defaults: --all shows them"),
     })
-}
-
-/// The place that sets a config.
-fn source(source: ConfigSource) -> &'static str {
-    match source {
-        ConfigSource::Topic => "topic",
-        ConfigSource::DynamicBroker => "node",
-        ConfigSource::DynamicDefaultBroker => "cluster",
-        ConfigSource::StaticBroker => "file",
-        ConfigSource::Default => "default",
-        ConfigSource::BrokerLogger => "logger",
-        ConfigSource::Other(_) => "unknown",
-    }
 }
 
 /// The JSON line of a change; `Outcome` adds `dry_run`.
@@ -184,12 +171,8 @@ async fn change(
     dry_run: bool,
     format: ListFormat,
 ) -> anyhow::Result<()> {
-    let change = |(key, value): &(String, Option<String>)| ConfigChange {
-        name: key.clone(),
-        op: if value.is_some() { ConfigOp::Set } else { ConfigOp::Delete },
-        value: value.clone(),
-    };
-    let wanted = [(ConfigResource::Broker(node), changes.iter().map(change).collect())];
+    let wanted = changes.iter().map(|(key, value)| config_keys::change(key, value.as_deref()));
+    let wanted = [(ConfigResource::Broker(node), wanted.collect())];
     let place = node.map_or("all nodes".to_owned(), |node| format!("node {node}"));
     for (_, changed) in admin.alter_configs(&wanted, dry_run).await.map_err(explain)? {
         let id = node.map_or("N".to_owned(), |node| node.to_string());

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use klog_base::TopicName;
-use klog_client::{Admin, ConfigChange, ConfigOp, ConfigResource, ConfigSource};
+use klog_client::{Admin, ConfigResource, ConfigSource};
 use klog_console::admin_args::{Change, Common, Destroy, admin, can_ask};
 use klog_console::connect::explain;
 use klog_console::exit::{Ended, Hint as _, usage};
@@ -182,13 +182,9 @@ async fn alter_configs(
     changes: &[(String, Option<String>)],
     dry_run: bool,
 ) -> anyhow::Result<()> {
-    let change = |(key, value): &(String, Option<String>)| ConfigChange {
-        name: key.clone(),
-        op: if value.is_some() { ConfigOp::Set } else { ConfigOp::Delete },
-        value: value.clone(),
-    };
+    let wanted = changes.iter().map(|(key, value)| config_keys::change(key, value.as_deref()));
     let topic = ConfigResource::Topic(name.to_string());
-    let wanted = [(topic, changes.iter().map(change).collect())];
+    let wanted = [(topic, wanted.collect())];
     for (_, altered) in admin.alter_configs(&wanted, dry_run).await.map_err(explain)? {
         let failed = || format!("cannot change the configs of {name}");
         altered.map_err(|e| explain_topic(name, e)).with_context(failed)?;

@@ -1,12 +1,12 @@
 //! `klog topics configs`
 
 use klog_base::TopicName;
-use klog_client::{ConfigResource, ConfigSource};
+use klog_client::ConfigResource;
 use klog_config::TOPIC_KEYS;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
 use klog_console::output::{Row, Rows};
-use klog_console::values;
+use klog_console::{config_keys, values};
 use serde::Serialize;
 
 use super::explain_topic;
@@ -53,7 +53,7 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         configs.extend(described.map_err(|error| explain_topic(name, error))?);
     }
     for config in configs {
-        let source = source(config.source);
+        let source = config_keys::source(config.source, "broker");
         if args.all || source == "topic" {
             // Other brokers may have no documentation, or a longer one.
             let known = TOPIC_KEYS.iter().find(|key| key.name == config.name);
@@ -70,17 +70,4 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
     rows.finish_or(|| {
         format!("{name} has no configs of its own: `klog topics configs {name} --all` shows the defaults")
     })
-}
-
-/// The place that sets a config.
-fn source(source: ConfigSource) -> &'static str {
-    match source {
-        ConfigSource::Topic => "topic",
-        ConfigSource::DynamicBroker => "broker",
-        ConfigSource::DynamicDefaultBroker => "cluster",
-        ConfigSource::StaticBroker => "file",
-        ConfigSource::Default => "default",
-        ConfigSource::BrokerLogger => "logger",
-        ConfigSource::Other(_) => "unknown",
-    }
 }
