@@ -100,10 +100,7 @@ impl Admin {
         };
         let wanted = FetchPartition {
             partition,
-            current_leader_epoch: -1,
             fetch_offset: from,
-            last_fetched_epoch: -1,
-            log_start_offset: -1,
             partition_max_bytes: BYTES,
             ..FetchPartition::default()
         };
@@ -113,11 +110,9 @@ impl Admin {
             ..FetchTopic::default()
         }];
         let request = FetchRequest {
-            replica_id: -1,
             max_wait_ms: MAX_WAIT_MS,
             min_bytes: 1,
             max_bytes: BYTES,
-            session_epoch: -1,
             topics,
             ..FetchRequest::default()
         };

@@ -156,10 +156,7 @@ impl Admin {
             let from = open.get(key).and_then(|ranges| ranges.keys().next());
             let partition = FetchPartition {
                 partition: key.partition.get(),
-                current_leader_epoch: -1,
                 fetch_offset: from.copied().unwrap_or(0),
-                last_fetched_epoch: -1,
-                log_start_offset: -1,
                 partition_max_bytes: PARTITION_BYTES,
                 ..FetchPartition::default()
             };
@@ -171,12 +168,9 @@ impl Admin {
             ..FetchTopic::default()
         };
         let request = FetchRequest {
-            replica_id: -1,
             max_wait_ms: 0,
             min_bytes: 1,
             max_bytes: i32::MAX,
-            session_id: 0,
-            session_epoch: -1,
             topics: group_by_topic(partitions).into_iter().map(topic).collect(),
             ..FetchRequest::default()
         };
