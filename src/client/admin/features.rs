@@ -2,7 +2,7 @@
 
 use super::super::error::ClientError;
 use super::{Admin, is_not_controller, refuse_filters};
-use klog_wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest, UpdateFeaturesResponse};
+use klog_wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest};
 
 /// First version of UpdateFeatures with kinds of downgrades, and with validation (Kafka 3.3).
 const WITH_VALIDATION: i16 = 1;
@@ -67,10 +67,8 @@ impl Admin {
             validate_only,
             ..UpdateFeaturesRequest::default()
         };
-        let refuses = |response: &UpdateFeaturesResponse| {
-            is_not_controller([response.error_code].into_iter())
-        };
-        let response = self.client.call_controller(&request, refuses).await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         let message = response.error_message.as_deref();
         let names = || updates.iter().map(|update| update.name.as_str()).collect::<Vec<_>>();
         ClientError::check(response.error_code, message, || names().join(", "))?;

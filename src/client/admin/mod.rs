@@ -111,8 +111,8 @@ impl Admin {
 
 /// Whether the broker refused the request because it is not the controller. Before KRaft, brokers
 /// do not forward such requests.
-fn is_not_controller(codes: impl Iterator<Item = i16>) -> bool {
-    let mut codes = codes.peekable();
+fn is_not_controller(codes: impl IntoIterator<Item = i16>) -> bool {
+    let mut codes = codes.into_iter().peekable();
     codes.peek().is_some() && codes.all(|code| code == ErrorCode::NotController.to_wire())
 }
 

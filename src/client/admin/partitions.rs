@@ -15,9 +15,7 @@ use klog_base::{ErrorCode, Millis, Order as _, TopicName, TopicPartition, group_
 use klog_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic};
 use klog_wire::describe_producers::{DescribeProducersRequest, TopicRequest};
 use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
-use klog_wire::list_partition_reassignments::{
-    ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
-};
+use klog_wire::list_partition_reassignments::ListPartitionReassignmentsRequest;
 
 /// The offset to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -389,7 +387,7 @@ impl Admin {
         let refuses = |response: &ElectLeadersResponse| {
             let topics = response.replica_election_results.iter();
             let codes = topics.flat_map(|topic| &topic.partition_result).map(|p| p.error_code);
-            is_not_controller([response.error_code].into_iter()) || is_not_controller(codes)
+            is_not_controller([response.error_code]) || is_not_controller(codes)
         };
         let response = self.client.call_controller(&request, refuses).await?;
         ClientError::check(response.error_code, None, || "ElectLeaders".into())?;
@@ -419,10 +417,8 @@ impl Admin {
             topics: None,
             ..ListPartitionReassignmentsRequest::default()
         };
-        let refuses = |response: &ListPartitionReassignmentsResponse| {
-            is_not_controller([response.error_code].into_iter())
-        };
-        let response = self.client.call_controller(&request, refuses).await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         let message = response.error_message.as_deref();
         ClientError::check(response.error_code, message, || "ListPartitionReassignments".into())?;
         let moving = response.topics.iter().flat_map(|topic| {

@@ -5,8 +5,7 @@ use super::{Admin, is_not_controller};
 use crate::error::ClientError;
 use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
 use klog_wire::alter_partition_reassignments::{
-    AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
-    ReassignableTopic,
+    AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
 use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
@@ -70,10 +69,8 @@ impl Admin {
             topics: group_by_topic(partitions).into_iter().map(topic).collect(),
             ..AlterPartitionReassignmentsRequest::default()
         };
-        let refuses = |response: &AlterPartitionReassignmentsResponse| {
-            is_not_controller([response.error_code].into_iter())
-        };
-        let response = self.client.call_controller(&request, refuses).await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         let message = response.error_message.as_deref();
         ClientError::check(response.error_code, message, || "AlterPartitionReassignments".into())?;
         let results =

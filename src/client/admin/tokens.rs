@@ -88,10 +88,8 @@ impl Admin {
         if let Some(Principal { kind, name }) = owner.cloned() {
             (request.owner_principal_type, request.owner_principal_name) = (Some(kind), Some(name));
         }
-        let token = self
-            .client
-            .call_controller(&request, |it| is_not_controller([it.error_code].into_iter()))
-            .await?;
+        let token =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         ClientError::check(token.error_code, None, || "token".to_owned())?;
         Ok(DelegationToken {
             id: token.token_id.to_string(),
@@ -116,10 +114,8 @@ impl Admin {
     ) -> Result<Millis, ClientError> {
         let (hmac, renew_period_ms) = (token.hmac.clone(), to_wire(period));
         let request = RenewDelegationTokenRequest { hmac, renew_period_ms, ..Default::default() };
-        let response = self
-            .client
-            .call_controller(&request, |it| is_not_controller([it.error_code].into_iter()))
-            .await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         ClientError::check(response.error_code, None, || format!("token {}", token.id))?;
         Ok(Millis(response.expiry_timestamp_ms))
     }
@@ -136,10 +132,8 @@ impl Admin {
         let (hmac, expiry_time_period_ms) = (token.hmac.clone(), to_wire(period));
         let request =
             ExpireDelegationTokenRequest { hmac, expiry_time_period_ms, ..Default::default() };
-        let response = self
-            .client
-            .call_controller(&request, |it| is_not_controller([it.error_code].into_iter()))
-            .await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         ClientError::check(response.error_code, None, || format!("token {}", token.id))?;
         Ok(Millis(response.expiry_timestamp_ms))
     }
