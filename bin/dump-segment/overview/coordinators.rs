@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::section;
 
-#[derive(Serialize)]
+#[derive(Serialize, Default)]
 struct GroupRow {
     kind: &'static str,
     group: String,
@@ -71,12 +71,7 @@ pub(super) fn groups(overview: &Overview, format: ListFormat) -> anyhow::Result<
                 kind: "group",
                 group: name.to_string(),
                 type_,
-                topic: None,
-                partition: None,
-                committed: None,
-                committed_at: None,
-                log_end: None,
-                lag: None,
+                ..GroupRow::default()
             })?;
         }
     }

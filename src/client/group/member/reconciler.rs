@@ -23,7 +23,7 @@ pub(in crate::group) struct MemberReport {
     pub owned: BTreeSet<(TopicId, i32)>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(in crate::group) struct Reconciler {
     /// The member keeps its id when it joins again (KIP-1082).
     member_id: ByteString,
@@ -37,13 +37,7 @@ pub(in crate::group) struct Reconciler {
 
 impl Reconciler {
     pub(crate) fn new(member_id: ByteString) -> Reconciler {
-        Reconciler {
-            member_id,
-            topic_ids: BTreeMap::new(),
-            assignment: BTreeSet::new(),
-            is_synced: false,
-            reported: None,
-        }
+        Reconciler { member_id, ..Reconciler::default() }
     }
 
     /// Learns a topic's id. The partitions of a recreated topic are lost, not revoked: a commit of

@@ -56,7 +56,7 @@ pub struct Observed {
     agreed: Option<i32>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Checker {
     committed: BTreeMap<i64, Committed>,
     end: i64,
@@ -76,17 +76,7 @@ pub struct Checker {
 
 impl Checker {
     pub fn new(compacted: bool) -> Checker {
-        Checker {
-            committed: BTreeMap::new(),
-            end: 0,
-            compacted,
-            unclean_epoch: -1,
-            awaits_unclean_leader: false,
-            lossy: false,
-            counters: BTreeMap::new(),
-            forgotten: BTreeSet::new(),
-            violation: None,
-        }
+        Checker { compacted, unclean_epoch: -1, ..Checker::default() }
     }
 
     /// The end of the committed records.

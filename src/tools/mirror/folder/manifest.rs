@@ -36,7 +36,7 @@ pub(crate) struct Manifest {
     pub registry_topic: Option<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StoredTopic {
     pub id: String,

@@ -109,14 +109,11 @@ impl Writer {
             self.manifest.registry_topic = Some(topic.name.to_string());
             self.changed.get_or_insert_with(Instant::now);
         }
-        let stored = self.manifest.topics.entry(topic.name.to_string()).or_insert(StoredTopic {
-            id: topic.id.to_string(),
-            replication_factor: 0,
-            configs: None,
-            inherited: Default::default(),
-            groups_ms: None,
-            partitions: Vec::new(),
-        });
+        let stored = self
+            .manifest
+            .topics
+            .entry(topic.name.to_string())
+            .or_insert(StoredTopic { id: topic.id.to_string(), ..StoredTopic::default() });
         let has_other_configs = topic.configs.is_some()
             && (&stored.configs, &stored.inherited) != (&topic.configs, &topic.inherited);
         if has_other_configs {
