@@ -25,9 +25,8 @@ pub fn folder() -> Option<PathBuf> {
 /// # Errors
 /// A usage error that names the profiles that exist.
 pub fn file(name: &str) -> anyhow::Result<PathBuf> {
-    let Some(folder) = folder() else {
-        return Err(usage("--profile needs the variable HOME or XDG_CONFIG_HOME"));
-    };
+    let folder =
+        folder().ok_or_else(|| usage("--profile needs the variable HOME or XDG_CONFIG_HOME"))?;
     let file = folder.join(format!("{name}.properties"));
     if file.is_file() {
         return Ok(file);

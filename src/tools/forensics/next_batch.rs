@@ -142,8 +142,6 @@ fn adds_up(bytes: &[u8], prefix: &Prefix) -> bool {
     if bytes[ATTRIBUTES_AT] & !0x0f != 0 || value_at + 4 > size {
         return false;
     }
-    match usize::try_from(value_at).ok().and_then(number) {
-        Some(value) => value >= -1 && value_at + 4 + value.max(0) == size,
-        None => true,
-    }
+    let value = usize::try_from(value_at).ok().and_then(number);
+    value.is_none_or(|value| value >= -1 && value_at + 4 + value.max(0) == size)
 }

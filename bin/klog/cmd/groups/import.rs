@@ -44,9 +44,7 @@ pub struct Args {
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
     let (mut wanted, is_share) = read_stdin(args.group.clone()).await?;
-    if wanted.is_empty() {
-        anyhow::bail!("stdin has no offsets");
-    }
+    anyhow::ensure!(!wanted.is_empty(), "stdin has no offsets");
     let admin = admin(&args.common).await?;
     skip_missing_topics(&admin, &mut wanted).await?;
     let before = commit::idle_offsets(&admin, &args.group).await?;

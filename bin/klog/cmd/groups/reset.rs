@@ -121,9 +121,7 @@ async fn readers(admin: &Admin, args: &Args, matched: Vec<String>) -> Vec<String
 async fn plan(admin: &Admin, args: &Args, group: String) -> anyhow::Result<Plan> {
     let before = commit::idle_offsets(admin, &group).await?;
     let partitions = partitions(admin, args, &before).await?;
-    if partitions.is_empty() {
-        anyhow::bail!("group {group} has no committed offsets");
-    }
+    anyhow::ensure!(!partitions.is_empty(), "group {group} has no committed offsets");
     let ends = LogEnds::find(admin, &partitions).await?;
     let wanted = targets(admin, args, &ends, &before, &partitions).await;
     let wanted = wanted.with_context(|| format!("cannot reset {group}"))?;

@@ -250,8 +250,6 @@ pub async fn check(args: CheckArgs) -> anyhow::Result<()> {
     let mut out = Stdout::of(args.common.format);
     out.buffer().extend((lines.join("\n") + "\n").bytes());
     out.flush()?;
-    if !reasons.is_empty() {
-        bail!("{path} is not compatible with {named}");
-    }
+    anyhow::ensure!(reasons.is_empty(), "{path} is not compatible with {named}");
     Ok(())
 }

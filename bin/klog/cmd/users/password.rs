@@ -23,9 +23,10 @@ pub async fn read(user: &str, file: Option<&Path>) -> anyhow::Result<Secret> {
         None if std::io::stdin().is_terminal() => {
             let _silent = Silence::begin()?;
             let first = ask(&format!("new password of {user}: ")).await?;
-            if ask("the same password again: ").await? != first {
-                anyhow::bail!("the passwords differ");
-            }
+            anyhow::ensure!(
+                ask("the same password again: ").await? == first,
+                "the passwords differ"
+            );
             first
         }
         None => type_line().await?,

@@ -77,13 +77,9 @@ impl GroupCoordinator {
         let (topics, now) = (self.topics_for(is_seen), self.now());
         let session_timeout_ms = self.consumer_session_ms(coordinated.group.id());
         let classic = match &mut coordinated.group {
-            Group::Share(group) => {
-                let message = format!("Group {} is not a consumer group.", group.id());
-                return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
-            }
             Group::Classic(group) => group,
-            Group::Streams(group) => {
-                let message = format!("Group {} is not a consumer group.", group.id());
+            other @ (Group::Share(_) | Group::Streams(_)) => {
+                let message = format!("Group {} is not a consumer group.", other.id());
                 return Err(ConsumerGroupError::new(ErrorCode::GroupIdNotFound, message));
             }
             Group::Consumer(group) => {

@@ -53,9 +53,8 @@ pub async fn add(
 ) -> anyhow::Result<()> {
     let id = node.id;
     let quorum = describe(admin).await?;
-    if quorum.voters.iter().any(|voter| voter.id == id) {
-        anyhow::bail!("node {id} is already a voter");
-    }
+    let is_voter = quorum.voters.iter().any(|voter| voter.id == id);
+    anyhow::ensure!(!is_voter, "node {id} is already a voter");
     // The leader remembers a node's earlier disk for a while.
     let observers = quorum.observers.iter().filter(|observer| observer.id == id);
     let Some(observer) = observers.max_by_key(|observer| observer.last_fetch) else {
