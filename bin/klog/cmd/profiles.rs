@@ -22,12 +22,9 @@ use serde::Serialize;
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
 /// `klog doctor --profile NAME` tries one.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog profiles list
-  klog profiles use prod"
-)]
+  klog profiles use prod")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

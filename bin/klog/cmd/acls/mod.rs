@@ -10,12 +10,9 @@ use clap::Subcommand;
 
 /// List, create and delete ACLs, and explain what a user may do
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog acls create --allow User:alice --do read --on topic:orders --on 'group:billing-*'
-  klog acls explain User:alice write topic:orders"
-)]
+  klog acls explain User:alice write topic:orders")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -24,13 +24,10 @@ use klog_console::{cluster, named_configs};
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog groups list --lag
   klog groups describe billing
-  klog groups reset billing --topic orders --to -1h --dry-run"
-)]
+  klog groups reset billing --topic orders --to -1h --dry-run")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -27,12 +27,9 @@ use klog_console::signals::Signals;
 /// 1 MB is 10⁶ bytes of keys and values. Ctrl-C ends a run early and prints the results so far. The
 /// exit code is 1 if any record failed, if none was measured, or after --timeout without progress.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog perf-test produce --topic load --partitions 6 --duration 30s
-  klog perf-test end-to-end --topic load --rate 10000 --duration 1m --warmup 5s --hdr load.hlog"
-)]
+  klog perf-test end-to-end --topic load --rate 10000 --duration 1m --warmup 5s --hdr load.hlog")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -12,9 +12,7 @@ use serde::{Serialize, Serializer};
 
 /// List, set and remove the quotas that limit the rates of clients
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Quotas, each per broker and second:
+#[command(after_long_help = "Quotas, each per broker and second:
   producer_byte_rate        bytes that clients produce
   consumer_byte_rate        bytes that clients fetch
   request_percentage        time that the broker spends on requests; 100 is one thread
@@ -23,8 +21,7 @@ use serde::{Serialize, Serializer};
 
 Examples:
   klog quotas set producer_byte_rate=1MiB consumer_byte_rate=2MiB --user alice
-  klog quotas list"
-)]
+  klog quotas list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

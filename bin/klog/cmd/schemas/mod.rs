@@ -15,12 +15,9 @@ use klog_registry::client::RegistryClient;
 ///
 /// Works with every registry that has Confluent's REST API.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog schemas register orders-value order.avsc --registry http://127.0.0.1:8081
-  klog schemas list --profile production"
-)]
+  klog schemas list --profile production")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -13,12 +13,9 @@ use klog_console::exit::advise;
 ///
 /// With a token, a job logs in as its owner without knowing the owner's password.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog tokens create --max-life 12h
-  klog tokens list"
-)]
+  klog tokens list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

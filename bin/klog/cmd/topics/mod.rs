@@ -23,12 +23,9 @@ use klog_console::connect::explain;
 
 /// List, create, describe, change and delete topics
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog topics create events -p 6 -c retention.ms=86400000
-  klog topics list"
-)]
+  klog topics list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -10,12 +10,9 @@ use clap::Subcommand;
 
 /// List, describe and abort transactions, and find hanging ones
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog transactions list --state Ongoing
-  klog transactions hanging --topic orders"
-)]
+  klog transactions hanging --topic orders")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,

@@ -11,12 +11,9 @@ use serde::Serialize;
 
 /// List, create and delete the users that log in with SCRAM
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog users create alice
-  klog users list"
-)]
+  klog users list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
