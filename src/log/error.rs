@@ -13,7 +13,6 @@ pub struct StorageError {
     /// The operation, for example `write`.
     pub action: &'static str,
     pub path: PathBuf,
-    #[source]
     pub source: io::Error,
 }
 
@@ -171,7 +170,6 @@ pub enum AppendError {
     Damaged {
         /// As the batch has it.
         offset: i64,
-        #[source]
         source: BatchError,
     },
     /// A leader sent a batch that does not follow the log.
@@ -219,7 +217,6 @@ pub enum ReadError {
         /// The segment file.
         file: PathBuf,
         position: u64,
-        #[source]
         source: BatchError,
     },
     /// A check found damage in data from before this start.

@@ -22,7 +22,6 @@ pub const METRICS: &str = "metrics";
 #[error("listener {listener} cannot use TLS")]
 pub struct ListenerTlsError {
     pub listener: String,
-    #[source]
     pub source: SecurityError,
 }
 

@@ -24,7 +24,6 @@ const FREE_PORT_TRIES: usize = 20;
 pub struct BindError {
     pub address: String,
     /// The system's error.
-    #[source]
     pub source: io::Error,
 }
 

@@ -55,7 +55,6 @@ pub enum StartError {
     Full {
         folder: PathBuf,
         /// The failed write.
-        #[source]
         source: StorageError,
     },
     /// A batch could not be built.

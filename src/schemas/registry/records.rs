@@ -60,7 +60,6 @@ pub struct VersionValue {
 #[derive(Serialize, Deserialize)]
 struct Key {
     keytype: String,
-    #[serde(default)]
     subject: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     version: Option<i32>,

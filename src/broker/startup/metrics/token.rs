@@ -16,11 +16,7 @@ const MAX_BYTES: u64 = 16 << 10;
 #[derive(Debug, thiserror::Error)]
 pub enum TokenError {
     #[error("cannot read the token in {}", path.display())]
-    Unreadable {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     #[error("{place} has no token: one line of text")]
     Invalid { place: String },
 }

@@ -14,9 +14,7 @@ use klog_schema::{Format, InvalidSchema, Schema};
 
 #[derive(Deserialize)]
 struct Submitted {
-    #[serde(default)]
     id: Option<i32>,
-    #[serde(default)]
     version: Option<i32>,
     #[serde(default, rename = "propagateSchemaTags")]
     propagates_tags: Option<bool>,
