@@ -10,7 +10,7 @@ use clap::Args;
 use crate::{invocation, values};
 
 /// The address of the cluster, and the client's properties.
-#[derive(Args, Debug, Clone)]
+#[derive(Args, Debug, Clone, Default)]
 #[command(next_help_heading = "Connection")]
 pub struct ClientArgs {
     /// Brokers to connect to first [default: 127.0.0.1:9092]

@@ -17,7 +17,7 @@ use super::Args;
 use super::verify::{chosen, threads};
 
 /// What a repair keeps, changes, loses or leaves as it is.
-#[derive(Serialize)]
+#[derive(Serialize, Default)]
 struct RepairRow {
     partition: String,
     kind: &'static str,
@@ -120,14 +120,9 @@ fn lines(repaired: &RepairedPartition, args: &Args) -> Vec<RepairRow> {
     let line = |kind: &'static str, detail: String| RepairRow {
         partition: folder.clone(),
         kind,
-        file: None,
-        first_offset: None,
-        last_offset: None,
-        position: None,
-        end: None,
-        batches: None,
         detail,
         dry_run: args.repair.dry_run,
+        ..RepairRow::default()
     };
     let left = repaired.left.iter().map(|finding| RepairRow {
         file: Some(finding.file.display().to_string()),

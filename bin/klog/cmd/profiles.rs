@@ -200,11 +200,9 @@ fn no_profiles() -> String {
 /// The settings of a profile as all commands read them; without servers if it names none.
 fn config_of(name: &str, timeout: Duration) -> anyhow::Result<ClientConfig> {
     let args = ClientArgs {
-        bootstrap_server: Vec::new(),
-        properties: Vec::new(),
-        command_config: None,
         profile: Some(name.to_owned()),
         timeout: Some(timeout),
+        ..ClientArgs::default()
     };
     let properties = Properties::gather(&args, Role::Admin)?;
     let (mut config, ()) = properties.configs(Role::Admin, timeout, |_| Ok(()))?;

@@ -108,9 +108,7 @@ impl StoredMember {
             session_timeout_ms: stored.session_timeout,
             protocols: protocols.into_iter().collect(),
             assignment: stored.assignment.clone(),
-            deadline: 0,
-            joining: None,
-            syncing: None,
+            ..ClassicMember::default()
         };
         member.renew_session(now);
         member

@@ -138,11 +138,9 @@ fn links(args: &Args, config: &BrokerConfig) -> anyhow::Result<JoinLinks> {
     let NodeLinks { brokers: mut node, controllers } = NodeLinks::new(config)?;
     if args.command_config.is_some() || !args.properties.is_empty() {
         let client = ClientArgs {
-            bootstrap_server: Vec::new(),
             properties: args.properties.clone(),
             command_config: args.command_config.clone(),
-            profile: None,
-            timeout: None,
+            ..ClientArgs::default()
         };
         let properties = Properties::gather(&client, Role::Admin)?;
         let (client, ()) = properties.configs(Role::Admin, client.timeout(), |_| Ok(()))?;

@@ -220,10 +220,7 @@ impl ClassicGroup {
             rebalance_timeout_ms: join.rebalance_timeout_ms,
             session_timeout_ms: join.session_timeout_ms,
             protocols: join.protocols,
-            assignment: Bytes::new(),
-            deadline: 0,
-            joining: None,
-            syncing: None,
+            ..ClassicMember::default()
         };
         member.renew_session(now);
         self.members.insert(id.clone(), member);

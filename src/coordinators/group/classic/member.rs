@@ -4,7 +4,7 @@ use bytestring::ByteString;
 use crate::{Now, Ticket};
 
 /// A member of a classic group.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Debug, Default)]
 pub(crate) struct ClassicMember {
     pub id: ByteString,
     /// The `group.instance.id` of a static member (KIP-345).

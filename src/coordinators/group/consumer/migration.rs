@@ -112,9 +112,7 @@ impl ConsumerGroup {
                 session_timeout_ms: classic.session_timeout_ms,
                 protocols: vec![(protocol.clone(), protocol_metadata)],
                 assignment,
-                deadline: 0,
-                joining: None,
-                syncing: None,
+                ..ClassicMember::default()
             };
             stored.renew_session(now);
             StoredMember::of(&stored, &protocol)
