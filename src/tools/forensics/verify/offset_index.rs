@@ -87,15 +87,7 @@ impl<'a> OffsetIndexCheck<'a> {
             _ if it.crc.is_err() => {}
             Ordering::Equal => self.before = Some(entry),
             Ordering::Less => self.open = Some((entry, at, last)),
-            Ordering::Greater => {
-                findings.add(
-                    self.path,
-                    FindingKind::IndexEntry,
-                    at,
-                    wanted,
-                    misplaced(entry, wanted, last),
-                );
-            }
+            Ordering::Greater => self.report_misplaced(entry, at, last, findings),
         }
         Ok(())
     }
@@ -144,15 +136,17 @@ impl<'a> OffsetIndexCheck<'a> {
     /// Reports the open entry, because no later batch can match it.
     fn report_unmatched(&mut self, findings: &mut Findings) {
         if let Some((entry, at, last)) = self.open.take() {
-            let wanted = self.offset_of(entry);
-            findings.add(
-                self.path,
-                FindingKind::IndexEntry,
-                at,
-                wanted,
-                misplaced(entry, wanted, last),
-            );
+            self.report_misplaced(entry, at, last, findings);
         }
+    }
+
+    fn report_misplaced(&self, entry: OffsetEntry, at: u64, last: i64, findings: &mut Findings) {
+        let wanted = self.offset_of(entry);
+        let there = entry.position;
+        let detail = format!(
+            "offset {wanted} points to byte {there}, but the batch there ends with offset {last}"
+        );
+        findings.add(self.path, FindingKind::IndexEntry, at, wanted, detail);
     }
 
     fn offset_of(&self, entry: OffsetEntry) -> i64 {
@@ -174,9 +168,4 @@ impl<'a> OffsetIndexCheck<'a> {
         }
         Ok(())
     }
-}
-
-fn misplaced(entry: OffsetEntry, wanted: i64, last: i64) -> String {
-    let there = entry.position;
-    format!("offset {wanted} points to byte {there}, but the batch there ends with offset {last}")
 }

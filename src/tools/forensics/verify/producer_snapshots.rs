@@ -3,17 +3,16 @@
 
 use klog_log::file_names::{PRODUCER_SNAPSHOT_SUFFIX, TXN_INDEX_SUFFIX};
 use std::collections::BTreeSet;
-use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
+use super::segment::open_if_there;
 use super::segment_report::SegmentReport;
 use super::txn_index::check_index;
 use crate::finding::{FindingKind, Findings};
 use crate::offset_order::SegmentBounds;
 use crate::ordered_batches::{for_each_ordered_batch, note};
 use klog_log::{ProducerStateEntry, ProducerStates, StorageError, path_in, read_producer_snapshot};
-use klog_os::{Disk, DiskFile, OpenMode};
+use klog_os::{Disk, OpenMode};
 
 /// Facts that decide which differences are errors.
 #[derive(Clone, Copy, Debug)]
@@ -206,13 +205,5 @@ impl ProducerCheck<'_> {
             return differs("first offset of the open transaction", there, stored);
         }
         None
-    }
-}
-
-fn open_if_there(disk: &dyn Disk, path: &Path) -> Result<Option<Arc<dyn DiskFile>>, StorageError> {
-    match disk.open(path, OpenMode::Read) {
-        Ok(file) => Ok(Some(file)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(StorageError::at("open", path)(error)),
     }
 }

@@ -61,16 +61,23 @@ pub(crate) fn check_lone_segment(
     pass.run(size, None, None).map_err(StorageError::at("read", path))
 }
 
+pub(super) fn open_if_there(
+    disk: &dyn Disk,
+    path: &Path,
+) -> Result<Option<Arc<dyn DiskFile>>, StorageError> {
+    match disk.open(path, OpenMode::Read) {
+        Ok(file) => Ok(Some(file)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(StorageError::at("open", path)(error)),
+    }
+}
+
 /// An index file; `None` if it is missing.
 type OptionalFile = Option<(PathBuf, Arc<dyn DiskFile>)>;
 
 fn side(job: SegmentJob<'_>, suffix: &str) -> Result<OptionalFile, StorageError> {
     let path = path_in(job.folder, job.bounds.base, suffix);
-    match job.disk.open(&path, OpenMode::Read) {
-        Ok(file) => Ok(Some((path, file))),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(StorageError::at("open", path)(error)),
-    }
+    Ok(open_if_there(job.disk, &path)?.map(|file| (path, file)))
 }
 
 /// Damage whose lost offsets are not known until the next batch.

@@ -3,23 +3,20 @@
 use klog_log::file_names::{LEADER_EPOCH_CHECKPOINT, META_PROPERTIES, PARTITION_METADATA};
 use std::path::Path;
 
+use super::segment::open_if_there;
 use crate::finding::{FindingKind, Findings};
 use klog_log::{
     Checkpoint, LeaderEpochs, MetaProperties, MetaPropertiesFile, PartitionOffsets, StorageError,
     read_meta_properties, read_offsets, topic_id_in,
 };
-use klog_os::{Disk, OpenMode};
+use klog_os::Disk;
 
 /// Larger files are damaged.
 const AT_MOST: u64 = 16 << 20;
 
 /// Reads at most 16 MiB of a file; `None` if it is missing.
 pub fn read_text(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, StorageError> {
-    let file = match disk.open(path, OpenMode::Read) {
-        Ok(file) => file,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(StorageError::at("open", path)(error)),
-    };
+    let Some(file) = open_if_there(disk, path)? else { return Ok(None) };
     let length = file.len().map_err(StorageError::at("stat", path))?.min(AT_MOST);
     let mut bytes = vec![0; usize::try_from(length).unwrap_or(0)];
     file.read_exact_at(&mut bytes, 0).map_err(StorageError::at("read", path))?;
