@@ -39,16 +39,22 @@ fn failed(code: ErrorCode) -> OffsetDeleteResponse {
 
 fn respond(topics: &[OffsetDeleteRequestTopic], codes: Vec<ErrorCode>) -> OffsetDeleteResponse {
     let mut codes = codes.into_iter();
-    let topics = topics.iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
-            partition_index: partition.partition_index,
-            error_code: codes.next().unwrap_or_default().to_wire(),
-            ..Default::default()
-        });
-        let partitions = partitions.collect();
-        OffsetDeleteResponseTopic { name: topic.name.clone(), partitions, ..Default::default() }
-    });
+    let mut next = || codes.next().unwrap_or_default().to_wire();
+    let topics = topics.iter().map(|topic| topic_response(topic, &mut next));
     OffsetDeleteResponse { topics: topics.collect(), ..Default::default() }
+}
+
+fn topic_response(
+    topic: &OffsetDeleteRequestTopic,
+    mut next_code: impl FnMut() -> i16,
+) -> OffsetDeleteResponseTopic {
+    let partitions = topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
+        partition_index: partition.partition_index,
+        error_code: next_code(),
+        ..Default::default()
+    });
+    let partitions = partitions.collect();
+    OffsetDeleteResponseTopic { name: topic.name.clone(), partitions, ..Default::default() }
 }
 
 impl Guarded for OffsetDeleteRequest {
@@ -59,16 +65,7 @@ impl Guarded for OffsetDeleteRequest {
         }
         let refused =
             take_refused(&mut self.topics, |topic| access.check(DELETE_OFFSET, &topic.name));
-        let refusal = |(topic, error_code): (OffsetDeleteRequestTopic, i16)| {
-            let partitions =
-                topic.partitions.iter().map(|partition| OffsetDeleteResponsePartition {
-                    partition_index: partition.partition_index,
-                    error_code,
-                    ..Default::default()
-                });
-            let partitions = partitions.collect();
-            OffsetDeleteResponseTopic { name: topic.name, partitions, ..Default::default() }
-        };
+        let refusal = |(topic, error_code)| topic_response(&topic, || error_code);
         Checked::except(refused, refusal, |response| &mut response.topics)
     }
 }
