@@ -1,4 +1,4 @@
-//! The thread pool of a client.
+//! The thread pool of a client, and the sleep of its tasks.
 
 /// A runtime for clients, with one worker thread per two processors, at most four. `block_on` runs
 /// its future on the calling thread. More threads cost CPU and latency: each response would wake a
@@ -10,4 +10,12 @@ pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     let workers = std::thread::available_parallelism().map_or(1, |processors| processors.get() / 2);
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     builder.worker_threads(workers.clamp(1, 4)).enable_all().build()
+}
+
+/// Sleeps for ever if there is no time.
+pub(crate) async fn sleep_until(at: Option<tokio::time::Instant>) {
+    match at {
+        Some(at) => tokio::time::sleep_until(at).await,
+        None => std::future::pending().await,
+    }
 }

@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use super::super::error::{ClientError, GroupError};
 use super::super::group_offsets::{self, CommittedOffset};
 use super::super::handle::Purpose;
+use super::super::runtime::sleep_until;
 use super::GroupShared;
 use super::requests::{self, MemberGeneration};
 use super::start_offsets::fetch_start_offsets;
@@ -53,13 +54,6 @@ pub(super) async fn run_offset_task(shared: Arc<GroupShared>) {
                 tracing::warn!(%cause, "cannot commit offsets; the next commit tries again");
             }
         }
-    }
-}
-
-async fn sleep_until(at: Option<Instant>) {
-    match at {
-        Some(at) => tokio::time::sleep_until(at).await,
-        None => std::future::pending().await,
     }
 }
 

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::super::error::{ClientError, ConnectionError};
 use super::super::handle::Purpose;
+use super::super::runtime::sleep_until;
 use super::ProducerShared;
 use super::partition_sender::PartitionSender;
 use super::produce_request::SentBatch;
@@ -260,13 +261,6 @@ impl Sender {
         let due = senders.filter_map(|sender| sender.due_at(config)).filter(|at| *at > now).min();
         let expiry = (!self.active.is_empty()).then_some(self.next_expiry);
         due.into_iter().chain(expiry).min()
-    }
-}
-
-async fn sleep_until(at: Option<Instant>) {
-    match at {
-        Some(at) => tokio::time::sleep_until(at).await,
-        None => std::future::pending().await,
     }
 }
 
