@@ -425,9 +425,8 @@ impl From<ConsumerGroupCurrentMemberAssignmentValue> for CurrentAssignment {
                 // Kafka before 4.3 does not store these epochs. The member's own epoch takes their
                 // place, so a commit from an older epoch is refused.
                 let since = since.into_iter().chain(std::iter::repeat(epoch));
-                for (partition, since) in topic.partitions.into_iter().zip(since) {
-                    owned.insert((topic.topic_id, partition), since);
-                }
+                let partitions = topic.partitions.into_iter().map(|it| (topic.topic_id, it));
+                owned.extend(partitions.zip(since));
             }
             owned
         };

@@ -170,9 +170,7 @@ impl Checker {
         self.end = end;
         self.counters.clear();
         for known in self.committed.values() {
-            for (client, counter) in counters(&known.batch) {
-                self.counters.insert(client, counter);
-            }
+            self.counters.extend(counters(&known.batch));
         }
     }
 

@@ -192,9 +192,7 @@ impl Writer {
         let own = (name.clone(), 0)..=(name.clone(), i32::MAX);
         for (key, map) in self.maps.extract_if(own, |_, _| true) {
             self.checked.remove(&key);
-            for number in map.numbers() {
-                entries.push(chunk_entry(&key, number, None));
-            }
+            entries.extend(map.numbers().map(|number| chunk_entry(&key, number, None)));
         }
         let producer_id = match self.access {
             Access::Write => self.new_producer_id().await?,
