@@ -32,11 +32,10 @@ pub fn file(name: &str) -> anyhow::Result<PathBuf> {
         return Ok(file);
     }
     let known = names();
-    let known = match known.is_empty() {
-        true => format!("write the properties of its clients to {}", file.display()),
-        false => {
-            format!("profiles are {}; the missing file is {}", known.join(", "), file.display())
-        }
+    let known = if known.is_empty() {
+        format!("write the properties of its clients to {}", file.display())
+    } else {
+        format!("profiles are {}; the missing file is {}", known.join(", "), file.display())
     };
     Err(usage(format!("there is no profile {name}"))).hint(known)
 }

@@ -145,12 +145,11 @@ impl OffsetMap {
 
     /// The target's offset of the first copied record at or behind the source's `offset`.
     pub(crate) fn target_of(&self, offset: i64) -> i64 {
-        let chunk = match offset >= self.open.source {
-            true => &self.open,
-            false => {
-                let behind = self.closed.partition_point(|chunk| chunk.source <= offset);
-                self.closed.get(behind.saturating_sub(1)).unwrap_or(&self.open)
-            }
+        let chunk = if offset >= self.open.source {
+            &self.open
+        } else {
+            let behind = self.closed.partition_point(|chunk| chunk.source <= offset);
+            self.closed.get(behind.saturating_sub(1)).unwrap_or(&self.open)
         };
         match chunk.places().find(|(source, _, count)| offset < source.saturating_add(*count)) {
             Some((source, target, _)) => target + offset.saturating_sub(source).max(0),

@@ -217,12 +217,11 @@ impl Unexplained {
     fn add(&mut self, side: Side, record: &Record, row: &mut Compared) {
         let key = (self.hasher.hash_one(&record.key), side == Side::Target);
         // The cleaner drops a record without a key, and a tombstone after a while.
-        let earlier = match record.key.is_some() && record.value.is_some() {
-            true => self.by_key.insert(key, record.offset),
-            false => {
-                row.cleaned += 1;
-                self.by_key.remove(&key)
-            }
+        let earlier = if record.key.is_some() && record.value.is_some() {
+            self.by_key.insert(key, record.offset)
+        } else {
+            row.cleaned += 1;
+            self.by_key.remove(&key)
         };
         row.cleaned += u64::from(earlier.is_some());
     }

@@ -88,12 +88,11 @@ fn sources(files: &[PathBuf]) -> anyhow::Result<Vec<(String, String)>> {
     }
     let source = |path: &Path| {
         let mut bytes = Vec::new();
-        let (name, read) = match path == Path::new("-") {
-            true => ("stdin".to_owned(), std::io::stdin().read_to_end(&mut bytes)),
-            false => {
-                let file = std::fs::File::open(path);
-                (path.display().to_string(), file.and_then(|mut it| it.read_to_end(&mut bytes)))
-            }
+        let (name, read) = if path == Path::new("-") {
+            ("stdin".to_owned(), std::io::stdin().read_to_end(&mut bytes))
+        } else {
+            let file = std::fs::File::open(path);
+            (path.display().to_string(), file.and_then(|mut it| it.read_to_end(&mut bytes)))
         };
         read.with_context(|| format!("cannot read {name}"))?;
         let text = decode_text(&bytes).with_context(|| format!("cannot read {name}"))?;

@@ -168,14 +168,13 @@ async fn commit_group(
 fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> anyhow::Error {
     let joined = error.code() == Some(ErrorCode::UnknownMemberId);
     let error = explain(error).context(format!("cannot commit an offset of {topic}[{partition}]"));
-    match joined {
-        true => {
-            let hint = format!(
-                "a member has joined: `klog groups describe {word} --members` shows it",
-                word = quoted(group)
-            );
-            advise(error, hint)
-        }
-        false => error,
+    if joined {
+        let hint = format!(
+            "a member has joined: `klog groups describe {word} --members` shows it",
+            word = quoted(group)
+        );
+        advise(error, hint)
+    } else {
+        error
     }
 }

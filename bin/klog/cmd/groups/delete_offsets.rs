@@ -67,11 +67,10 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         let offsets = count(committed.len(), "offset");
         args.destroy.confirm(&format!("delete {offsets} of group {group}")).await?;
         let partitions: Vec<Partition> = committed.keys().cloned().collect();
-        let deletions = match share::is_share_group(&admin, group).await {
-            true => {
-                share::delete_topics(&admin, group, &committed, &all).await.map(|()| Vec::new())?
-            }
-            false => admin.delete_group_offsets(group, &partitions).await.map_err(explain)?,
+        let deletions = if share::is_share_group(&admin, group).await {
+            share::delete_topics(&admin, group, &committed, &all).await.map(|()| Vec::new())?
+        } else {
+            admin.delete_group_offsets(group, &partitions).await.map_err(explain)?
         };
         for (partition, deletion) in deletions {
             if let Err(error) = deletion {
@@ -98,14 +97,13 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
 fn refused(group: &str, (topic, partition): &Partition, error: ClientError) -> anyhow::Error {
     let subscribed = error.code() == Some(ErrorCode::GroupSubscribedToTopic);
     let error = explain(error).context(format!("cannot delete the offset of {topic}[{partition}]"));
-    match subscribed {
-        true => {
-            let hint = format!(
-                "stop the members that read {topic} first: `klog groups describe {word} --members`",
-                word = quoted(group)
-            );
-            advise(error, hint)
-        }
-        false => error,
+    if subscribed {
+        let hint = format!(
+            "stop the members that read {topic} first: `klog groups describe {word} --members`",
+            word = quoted(group)
+        );
+        advise(error, hint)
+    } else {
+        error
     }
 }

@@ -105,17 +105,14 @@ pub async fn run(mut args: Args) -> anyhow::Result<()> {
             let set = admin.set_password(&user, &password).await;
             set.map_err(explain).with_context(|| format!("cannot create user {name}"))?;
         }
-        match exists(mechanism) {
-            true => {
-                let (change, user) = changed(mechanism, "replace");
-                let would = format!("set a new password of user {user}");
-                outcome.done(change, would, format!("set a new password of user {user}"))?;
-            }
-            false => {
-                let (change, user) = changed(mechanism, "create");
-                let would = format!("create user {user}");
-                outcome.done(change, would, format!("created user {user}"))?;
-            }
+        if exists(mechanism) {
+            let (change, user) = changed(mechanism, "replace");
+            let would = format!("set a new password of user {user}");
+            outcome.done(change, would, format!("set a new password of user {user}"))?;
+        } else {
+            let (change, user) = changed(mechanism, "create");
+            let would = format!("create user {user}");
+            outcome.done(change, would, format!("created user {user}"))?;
         }
     }
     Ok(())

@@ -35,13 +35,12 @@ pub fn handle(call: Call<AlterClientQuotasRequest>) -> Reply<AlterClientQuotasRe
 async fn alter(node: &Node, request: AlterClientQuotasRequest) -> Result<ClusterAnswer, ApiError> {
     let validate_only = request.validate_only;
     let command = Command::Cluster(ClusterCommand::AlterQuotas(request));
-    let answer: Answer = match validate_only {
-        true => command.decide(&node.image())?.0,
-        false => {
-            let answer = node.store.submit(command).await?;
-            node.server.quotas.refresh(|| node.image());
-            answer
-        }
+    let answer: Answer = if validate_only {
+        command.decide(&node.image())?.0
+    } else {
+        let answer = node.store.submit(command).await?;
+        node.server.quotas.refresh(|| node.image());
+        answer
     };
     Ok(answer.cluster())
 }

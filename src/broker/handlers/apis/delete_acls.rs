@@ -21,11 +21,10 @@ pub fn handle(call: Call<DeleteAclsRequest>) -> Reply<DeleteAclsResponse> {
             request.filters.into_iter().map(|filter| enabled.clone().and_then(|()| parse(filter)));
         let parsed: Vec<Result<AclFilter, ApiError>> = parsed.collect();
         let valid: Vec<AclFilter> = parsed.iter().flatten().cloned().collect();
-        let deleted = match valid.is_empty() {
-            true => Ok(Vec::new()),
-            false => {
-                node.store.submit(Command::Acls(AclCommand::Delete(valid))).await.map(Answer::acls)
-            }
+        let deleted = if valid.is_empty() {
+            Ok(Vec::new())
+        } else {
+            node.store.submit(Command::Acls(AclCommand::Delete(valid))).await.map(Answer::acls)
         };
         let mut deleted = deleted.map(Vec::into_iter).map_err(ApiError::from);
         let results = parsed.into_iter().map(|filter| {
