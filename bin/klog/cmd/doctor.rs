@@ -129,7 +129,6 @@ fn word_and_style(severity: Severity) -> (&'static str, Style) {
 }
 
 #[derive(serde::Serialize)]
-#[serde(transparent)]
 struct FindingRow<'a>(&'a Finding);
 
 impl Row for FindingRow<'_> {

@@ -34,7 +34,6 @@ pub struct Args {
 }
 
 #[derive(Serialize)]
-#[serde(transparent)]
 struct FindingRow(Finding);
 
 impl Row for FindingRow {

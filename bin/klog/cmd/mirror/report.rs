@@ -168,7 +168,6 @@ pub fn print_plan(planned: Vec<PlannedTopic>, format: ListFormat) -> anyhow::Res
 }
 
 #[derive(Serialize)]
-#[serde(transparent)]
 struct ComparedRow(Compared);
 
 impl Row for ComparedRow {

@@ -21,7 +21,6 @@ pub struct Args {
 }
 
 #[derive(serde::Serialize)]
-#[serde(transparent)]
 struct ObstacleRow(Obstacle);
 
 impl Row for ObstacleRow {
