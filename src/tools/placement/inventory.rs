@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klog_base::TopicName;
-use klog_client::{Admin, ClientError, Reassignment, RegisteredBroker};
+use klog_client::{Admin, ClientError, LogDir, Reassignment, RegisteredBroker};
 use klog_survey::lookup::{self, Partition};
 
 use crate::solver::{Broker, Replicas};
@@ -91,21 +91,26 @@ impl Inventory {
 
 /// The size of the largest replica of each partition. A broker that does not answer is left out.
 async fn sizes(admin: &Admin, brokers: &[RegisteredBroker]) -> BTreeMap<Partition, i64> {
-    let mut sizes = BTreeMap::new();
+    let mut dirs = Vec::new();
     for broker in brokers.iter().filter(|broker| !broker.fenced) {
-        let dirs = match admin.describe_log_dirs_of(broker.info.id).await {
-            Ok(dirs) => dirs,
+        match admin.describe_log_dirs_of(broker.info.id).await {
+            Ok(found) => dirs.extend(found),
             Err(error) => {
-                tracing::warn!("node {} does not report its sizes: {error}", broker.info.id);
-                continue;
+                tracing::warn!("node {} does not report its sizes: {error}", broker.info.id)
             }
-        };
-        for found in dirs.iter().flat_map(|dir| &dir.partitions) {
-            // A folder with an invalid name belongs to no topic.
-            if let Ok(topic) = TopicName::new(&found.topic) {
-                let size: &mut i64 = sizes.entry((topic, found.partition)).or_default();
-                *size = found.size_bytes.max(*size);
-            }
+        }
+    }
+    largest_replicas(&dirs)
+}
+
+/// The size of the largest replica of each partition in these directories.
+pub fn largest_replicas(dirs: &[LogDir]) -> BTreeMap<Partition, i64> {
+    let mut sizes = BTreeMap::new();
+    for found in dirs.iter().flat_map(|dir| &dir.partitions) {
+        // A folder with an invalid name belongs to no topic.
+        if let Ok(topic) = TopicName::new(&found.topic) {
+            let size: &mut i64 = sizes.entry((topic, found.partition)).or_default();
+            *size = found.size_bytes.max(*size);
         }
     }
     sizes

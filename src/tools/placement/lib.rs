@@ -18,7 +18,7 @@ pub use cancel::{Cancellation, cancel, running_moves};
 pub use dirs::{DirMove, DirMoves, plan_dir_moves};
 pub use error::{CopyAbandoned, MoveError};
 pub use execute::{MoveObserver, execute};
-pub use inventory::Inventory;
+pub use inventory::{Inventory, largest_replicas};
 pub use plan::{Move, MovePlan};
 pub use removal::Removal;
 pub use solver::TooFewBrokers;

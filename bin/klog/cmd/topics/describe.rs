@@ -306,7 +306,6 @@ impl Contents {
 
 /// The size of the largest replica of each partition.
 async fn sizes(admin: &Admin) -> anyhow::Result<BTreeMap<Partition, i64>> {
-    let mut sizes = BTreeMap::new();
     let dirs = match admin.describe_log_dirs().await {
         Err(error) if let Some(reason) = error.withheld() => {
             cluster::note_withheld("sizes", reason);
@@ -314,12 +313,5 @@ async fn sizes(admin: &Admin) -> anyhow::Result<BTreeMap<Partition, i64>> {
         }
         dirs => dirs.map_err(explain)?,
     };
-    for found in dirs.iter().flat_map(|dir| &dir.partitions) {
-        // A folder with an invalid name belongs to no topic.
-        if let Ok(topic) = TopicName::new(&found.topic) {
-            let size: &mut i64 = sizes.entry((topic, found.partition)).or_default();
-            *size = found.size_bytes.max(*size);
-        }
-    }
-    Ok(sizes)
+    Ok(klog_placement::largest_replicas(&dirs))
 }
