@@ -290,7 +290,7 @@ pub enum InputFormat {
     Raw,
 }
 
-/// `--partitioner`
+/// `--partitioner`, with the names of the library.
 #[derive(ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PartitionerName {
     /// By the key's murmur2 hash, like the Java client; records without a key: sticky
@@ -303,19 +303,6 @@ pub enum PartitionerName {
     Random,
     /// By the key's CRC-32 hash, like librdkafka
     Crc32,
-}
-
-impl PartitionerName {
-    /// The library's name for the partitioner.
-    pub fn name(self) -> &'static str {
-        match self {
-            PartitionerName::Murmur2 => "murmur2",
-            PartitionerName::Sticky => "sticky",
-            PartitionerName::RoundRobin => "round-robin",
-            PartitionerName::Random => "random",
-            PartitionerName::Crc32 => "crc32",
-        }
-    }
 }
 
 fn cell_separator(text: &str) -> Result<u8, String> {

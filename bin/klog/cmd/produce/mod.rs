@@ -21,6 +21,7 @@ use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
+use clap::ValueEnum as _;
 use klog_client::{Admin, ClientConfig, ProducerConfig, Role, partitioner_by_name};
 use klog_console::connect::{self, Properties};
 use klog_console::exit::{Ended, usage};
@@ -143,8 +144,8 @@ fn settings(args: &Args) -> anyhow::Result<Settings> {
         ProducerConfig::from_properties,
     )?;
     args.sending.apply(&mut producer);
-    if let Some(name) = args.partitioner {
-        producer.partitioner = partitioner_by_name(name.name()).map_err(usage)?;
+    if let Some(name) = args.partitioner.and_then(|name| name.to_possible_value()) {
+        producer.partitioner = partitioner_by_name(name.get_name()).map_err(usage)?;
     }
     if !properties.has("max.block.ms") {
         producer.max_block = args.client.timeout();
