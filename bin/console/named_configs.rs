@@ -2,13 +2,13 @@
 //! the metrics of clients.
 
 use clap::builder::NonEmptyStringValueParser;
-use klog_client::{ConfigChange, ConfigOp, ConfigOwner, ConfigSource};
+use klog_client::{ConfigChange, ConfigOwner, ConfigSource};
 use klog_survey::queues::QueueConfigs;
 use serde::Serialize;
 
 use crate::admin_args::{Change, Common, admin};
 use crate::connect::explain;
-use crate::output::{Outcome, Row, Rows, or_dash};
+use crate::output::{Outcome, Row, Rows};
 use crate::{config_keys, values};
 
 /// Show or change the configs of groups
@@ -67,10 +67,6 @@ struct Config<'a> {
 
 impl Row for Config<'_> {
     const HEADER: &'static [&'static str] = &["name", "key", "value"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.name.to_owned(), self.key.clone(), or_dash(&self.value)]
-    }
 }
 
 pub async fn of_groups(args: GroupArgs) -> anyhow::Result<()> {
@@ -90,13 +86,8 @@ async fn run(kind: ConfigOwner, name: Option<String>, options: Options) -> anyho
             .iter()
             .try_for_each(|key| config_keys::check_unset_for_owner(kind, key, &described))?;
     }
-    let set = set.into_iter().map(|(name, value)| ConfigChange {
-        name,
-        op: ConfigOp::Set,
-        value: Some(value),
-    });
-    let unset =
-        unset.into_iter().map(|name| ConfigChange { name, op: ConfigOp::Delete, value: None });
+    let set = set.iter().map(|(key, value)| config_keys::change(key, Some(value)));
+    let unset = unset.iter().map(|key| config_keys::change(key, None));
     let changes = Vec::from_iter(set.chain(unset));
     if let Some(name) = name.as_ref().filter(|_| !changes.is_empty()) {
         admin.alter_configs_of((kind, name), &changes, dry_run).await.map_err(explain)?;

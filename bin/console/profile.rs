@@ -25,19 +25,17 @@ pub fn folder() -> Option<PathBuf> {
 /// # Errors
 /// A usage error that names the profiles that exist.
 pub fn file(name: &str) -> anyhow::Result<PathBuf> {
-    let Some(folder) = folder() else {
-        return Err(usage("--profile needs the variable HOME or XDG_CONFIG_HOME"));
-    };
+    let folder =
+        folder().ok_or_else(|| usage("--profile needs the variable HOME or XDG_CONFIG_HOME"))?;
     let file = folder.join(format!("{name}.properties"));
     if file.is_file() {
         return Ok(file);
     }
     let known = names();
-    let known = match known.is_empty() {
-        true => format!("write the properties of its clients to {}", file.display()),
-        false => {
-            format!("profiles are {}; the missing file is {}", known.join(", "), file.display())
-        }
+    let known = if known.is_empty() {
+        format!("write the properties of its clients to {}", file.display())
+    } else {
+        format!("profiles are {}; the missing file is {}", known.join(", "), file.display())
     };
     Err(usage(format!("there is no profile {name}"))).hint(known)
 }

@@ -9,7 +9,7 @@ use klog_config::BucketUrl;
 use klog_console::exit::{Hint as _, usage};
 use klog_console::logging::{LogArgs, wants_progress};
 use klog_console::omissions;
-use klog_console::output::{Progress, Row, Rows, count, local_time, note, or_dash};
+use klog_console::output::{Progress, Row, Rows, count, local_time, note};
 use klog_remote::catalog::FoundTopic;
 use klog_remote::{BucketDisk, Entry, Manifest, Pages, RemoteError, RemoteFolder, verify_segment};
 use serde::Serialize;
@@ -59,10 +59,6 @@ struct DamageRow {
 impl Row for DamageRow {
     const HEADER: &'static [&'static str] = &["file", "kind", "offset", "detail"];
     const NUMBERS: &'static [&'static str] = &["offset"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.file.clone(), self.kind.to_owned(), or_dash(&self.offset), self.detail.clone()]
-    }
 
     fn is_bad(&self) -> bool {
         true
@@ -247,24 +243,16 @@ impl Row for PartitionRow {
     const WIDE_ONLY: &'static [&'static str] = &["url", "segments", "newest_at"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            self.topic.clone(),
-            self.partition.to_string(),
-            self.earliest.to_string(),
-            self.end.to_string(),
-            self.segments.to_string(),
-            self.size_bytes.to_string(),
-            local_time(self.newest_at),
-            if self.deleted { "yes" } else { "-" }.to_owned(),
-            self.url.clone(),
-        ]
+        let mut cells = self.fields();
+        cells[6] = local_time(self.newest_at);
+        cells[7] = if self.deleted { "yes" } else { "-" }.to_owned();
+        cells
     }
 }
 
 fn list(args: &Args, partitions: &[Partition]) -> anyhow::Result<()> {
-    let mut rows = Rows::new(args.list_format());
-    for Partition { topic, number, folder, manifest } in partitions {
-        rows.push(PartitionRow {
+    let rows =
+        partitions.iter().map(|Partition { topic, number, folder, manifest }| PartitionRow {
             topic: topic.document.name.clone(),
             partition: *number,
             earliest: manifest.start,
@@ -274,9 +262,8 @@ fn list(args: &Args, partitions: &[Partition]) -> anyhow::Result<()> {
             newest_at: manifest.entries.last().map(|last| last.newest_ms),
             deleted: topic.document.is_deleted,
             url: folder.url().to_string(),
-        })?;
-    }
-    rows.finish()
+        });
+    Rows::of(args.list_format(), rows)?.finish()
 }
 
 async fn verify(
@@ -307,10 +294,7 @@ async fn verify(
             verified += 1;
         }
         // Retention may have deleted segments meanwhile.
-        let start = match found.is_empty() {
-            true => 0,
-            false => Manifest::of_partition(folder).await?.start,
-        };
+        let start = if found.is_empty() { 0 } else { Manifest::of_partition(folder).await?.start };
         let is_deleted = |(offset, error): &(i64, RemoteError)| {
             start > manifest.start
                 && *offset < start

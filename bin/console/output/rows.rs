@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use serde::Serialize;
+use serde_json::Value;
 
 use super::table::{Layout, NO_BREAK_SPACE, Screen, join_items};
 use super::{ListFormat, Stdout, stderr, terminal};
@@ -22,8 +23,16 @@ pub trait Row: Serialize {
     /// Columns that a narrow terminal does without; the first of them goes first.
     const WIDE_ONLY: &'static [&'static str] = &[];
 
-    /// The cells of a table's row; an absent value is `-`.
-    fn cells(&self) -> Vec<String>;
+    /// The JSON field of each column, as text. An absent value or an empty list is `-`.
+    fn fields(&self) -> Vec<String> {
+        let row = serde_json::to_value(self).expect("JSON can hold the fields of a row");
+        Self::HEADER.iter().map(|column| cell(&row[column])).collect()
+    }
+
+    /// The cells of a table's row, if they differ from the fields.
+    fn cells(&self) -> Vec<String> {
+        self.fields()
+    }
 
     /// The values of a plain line, if they differ from the table's.
     fn plain(&self) -> Vec<String> {
@@ -33,6 +42,16 @@ pub trait Row: Serialize {
     /// Whether the row reports something that is wrong. Such rows are red.
     fn is_bad(&self) -> bool {
         false
+    }
+}
+
+fn cell(field: &Value) -> String {
+    match field {
+        Value::Null => "-".to_owned(),
+        Value::String(text) => text.clone(),
+        Value::Array(items) if items.is_empty() => "-".to_owned(),
+        Value::Array(items) => Vec::from_iter(items.iter().map(cell)).join(","),
+        Value::Bool(_) | Value::Number(_) | Value::Object(_) => field.to_string(),
     }
 }
 
@@ -83,6 +102,16 @@ impl<R: Row> Rows<R> {
         }
     }
 
+    /// A list that begins with these rows.
+    ///
+    /// # Errors
+    /// If stdout cannot be written.
+    pub fn of(format: ListFormat, first: impl IntoIterator<Item = R>) -> anyhow::Result<Rows<R>> {
+        let mut rows = Rows::new(format);
+        rows.extend(first)?;
+        Ok(rows)
+    }
+
     /// An empty list that may become long: its table comes in pieces.
     pub fn streamed(format: ListFormat) -> Rows<R> {
         Rows { rows_per_table: STREAMED_ROWS, ..Rows::new(format) }
@@ -110,6 +139,14 @@ impl<R: Row> Rows<R> {
         }
         self.out.buffer().push(b'\n');
         self.out.spill()
+    }
+
+    /// Adds several rows.
+    ///
+    /// # Errors
+    /// If stdout cannot be written.
+    pub fn extend(&mut self, rows: impl IntoIterator<Item = R>) -> anyhow::Result<()> {
+        rows.into_iter().try_for_each(|row| self.push(row))
     }
 
     /// Prints the rest.
@@ -225,9 +262,8 @@ pub fn set_wide(wide: bool) {
 }
 
 fn screen() -> Screen {
-    let stdout = std::io::stdout();
-    let coloured = anstream::AutoStream::choice(&stdout) != anstream::ColorChoice::Never;
-    Screen { width: terminal::width(&stdout), wide: WIDE.load(Relaxed), coloured }
+    let width = terminal::width(&std::io::stdout());
+    Screen { width, wide: WIDE.load(Relaxed), coloured: Stdout::is_coloured() }
 }
 
 /// Keeps a text in one line of a table's cell: it is not broken at its spaces.

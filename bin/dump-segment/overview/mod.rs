@@ -79,19 +79,16 @@ struct DirectoryRow {
 }
 
 impl Row for DirectoryRow {
-    const HEADER: &'static [&'static str] = &[];
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.kind.to_owned(),
-            self.path.clone(),
-            or_dash(&self.cluster_id),
-            or_dash(&self.node_id),
-            or_dash(&self.directory_id),
-            self.stopped_cleanly.to_string(),
-            self.partitions.to_string(),
-            self.size_bytes.to_string(),
-        ]
-    }
+    const HEADER: &'static [&'static str] = &[
+        "kind",
+        "path",
+        "cluster_id",
+        "node_id",
+        "directory_id",
+        "stopped_cleanly",
+        "partitions",
+        "size_bytes",
+    ];
 }
 
 /// Shows the directory itself; `broker` is the process that uses it.
@@ -111,11 +108,8 @@ fn directory(overview: &Overview, broker: Option<i32>, format: ListFormat) -> an
         size_bytes: overview.partitions.iter().map(PartitionView::bytes).sum(),
     };
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        rows.push(row)?;
-        return rows.finish();
+        return Rows::of(format, [row])?.finish();
     }
-    let mut out = Stdout::new();
     let state = match (broker, row.stopped_cleanly) {
         (Some(pid), _) if pid > 0 => format!("in use by process {pid}"),
         (Some(_), _) => "in use by a broker".to_owned(),
@@ -131,8 +125,7 @@ fn directory(overview: &Overview, broker: Option<i32>, format: ListFormat) -> an
         count(row.partitions, "partition"),
         size(row.size_bytes),
     );
-    out.buffer().extend_from_slice(text.as_bytes());
-    out.flush()
+    Stdout::new().print(text)
 }
 
 #[derive(Serialize)]
@@ -144,9 +137,6 @@ struct DamageRow {
 
 impl Row for DamageRow {
     const HEADER: &'static [&'static str] = &["file", "detail"];
-    fn cells(&self) -> Vec<String> {
-        vec![self.file.clone(), self.detail.clone()]
-    }
     fn plain(&self) -> Vec<String> {
         [vec![self.kind.to_owned()], self.cells()].concat()
     }

@@ -13,9 +13,8 @@ use klog_client::{Admin, ClientConfig, PropertyError, Role, parse_properties, sh
 use klog_console::client_args::ClientArgs;
 use klog_console::connect::{Properties, connect, explain};
 use klog_console::exit::{Hint as _, usage};
-use klog_console::logging::LogArgs;
 use klog_console::output::{ListFormat, Row, Rows, note, or_dash, stop_on};
-use klog_console::{admin_args, omissions, profile, values};
+use klog_console::{omissions, profile, values};
 use serde::Serialize;
 
 /// List, create and show profiles, and choose the default
@@ -23,13 +22,9 @@ use serde::Serialize;
 /// A profile is a file with client properties: ~/.config/klog/profiles/NAME.properties.
 /// `klog doctor --profile NAME` tries one.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog profiles list
-  klog profiles use prod"
-)]
+  klog profiles use prod")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -106,23 +101,21 @@ enum Command {
     },
 }
 
-pub fn run(Args { command, format }: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, async {
-        match command {
-            Command::List => list(format),
-            Command::Create { name, bootstrap_server, properties, command_config } => {
-                let (profile, timeout) = (None, None);
-                create(
-                    &name,
-                    &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
-                )
-            }
-            Command::Use { name: Some(name), .. } => use_by_default(&name),
-            Command::Use { name: None, .. } => use_none(),
-            Command::Show { name } => show(&name, format),
-            Command::Check { names, timeout } => check(names, timeout, format).await,
+pub async fn run(Args { command, format }: Args) -> anyhow::Result<()> {
+    match command {
+        Command::List => list(format),
+        Command::Create { name, bootstrap_server, properties, command_config } => {
+            let (profile, timeout) = (None, None);
+            create(
+                &name,
+                &ClientArgs { bootstrap_server, properties, command_config, profile, timeout },
+            )
         }
-    })
+        Command::Use { name: Some(name), .. } => use_by_default(&name),
+        Command::Use { name: None, .. } => use_none(),
+        Command::Show { name } => show(&name, format),
+        Command::Check { names, timeout } => check(names, timeout, format).await,
+    }
 }
 
 fn create(name: &str, args: &ClientArgs) -> anyhow::Result<()> {
@@ -207,11 +200,9 @@ fn no_profiles() -> String {
 /// The settings of a profile as all commands read them; without servers if it names none.
 fn config_of(name: &str, timeout: Duration) -> anyhow::Result<ClientConfig> {
     let args = ClientArgs {
-        bootstrap_server: Vec::new(),
-        properties: Vec::new(),
-        command_config: None,
         profile: Some(name.to_owned()),
         timeout: Some(timeout),
+        ..ClientArgs::default()
     };
     let properties = Properties::gather(&args, Role::Admin)?;
     let (mut config, ()) = properties.configs(Role::Admin, timeout, |_| Ok(()))?;
@@ -331,9 +322,8 @@ fn properties_in(file: &Path) -> anyhow::Result<Vec<Property>> {
 
 fn show(name: &str, format: ListFormat) -> anyhow::Result<()> {
     let file = profile::file(name)?;
-    let mut rows = Rows::new(format);
-    properties_in(&file)?.into_iter().try_for_each(|property| rows.push(property))?;
-    rows.finish_or(|| format!("{} has no properties", file.display()))
+    Rows::of(format, properties_in(&file)?)?
+        .finish_or(|| format!("{} has no properties", file.display()))
 }
 
 #[derive(Default, Serialize)]

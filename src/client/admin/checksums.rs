@@ -75,8 +75,7 @@ impl Admin {
         let (name, partitions) = (topic.as_str().into(), vec![wanted]);
         let topics = vec![ListOffsetsTopic { name, partitions, ..Default::default() }];
         let request = ListOffsetsRequest { replica_id: DEBUGGING, topics, ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let code = found.map_or(ErrorCode::UnknownServerError.to_wire(), |it| it.error_code);
         ClientError::check(code, None, || format!("{topic}[{partition}] on broker {broker}"))?;
@@ -101,10 +100,7 @@ impl Admin {
         };
         let wanted = FetchPartition {
             partition,
-            current_leader_epoch: -1,
             fetch_offset: from,
-            last_fetched_epoch: -1,
-            log_start_offset: -1,
             partition_max_bytes: BYTES,
             ..FetchPartition::default()
         };
@@ -114,11 +110,9 @@ impl Admin {
             ..FetchTopic::default()
         }];
         let request = FetchRequest {
-            replica_id: -1,
             max_wait_ms: MAX_WAIT_MS,
             min_bytes: 1,
             max_bytes: BYTES,
-            session_epoch: -1,
             topics,
             ..FetchRequest::default()
         };

@@ -15,9 +15,7 @@ use klog_base::{ErrorCode, Millis, Order as _, TopicName, TopicPartition, group_
 use klog_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic};
 use klog_wire::describe_producers::{DescribeProducersRequest, TopicRequest};
 use klog_wire::elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, TopicPartitions};
-use klog_wire::list_partition_reassignments::{
-    ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
-};
+use klog_wire::list_partition_reassignments::ListPartitionReassignmentsRequest;
 
 /// The offset to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -273,8 +271,7 @@ impl Admin {
                 timeout_ms: self.broker_timeout_ms(),
                 ..DeleteRecordsRequest::default()
             };
-            let connection = self.client.broker(leader, Purpose::General).await?;
-            let response = connection.call(&request, self.client.config().request_timeout).await?;
+            let response = self.client.call_broker(leader, &request).await?;
             for key in keys {
                 let topics = response.topics.iter().filter(|t| *t.name == *key.topic);
                 let partition = topics
@@ -334,8 +331,7 @@ impl Admin {
                 topics: topics.into_iter().map(topic).collect(),
                 ..DescribeProducersRequest::default()
             };
-            let connection = self.client.broker(broker, Purpose::General).await?;
-            let response = connection.call(&request, self.client.config().request_timeout).await?;
+            let response = self.client.call_broker(broker, &request).await?;
             for topic in &response.topics {
                 let Ok(name) = TopicName::new(&topic.name) else { continue };
                 for partition in &topic.partitions {
@@ -391,7 +387,7 @@ impl Admin {
         let refuses = |response: &ElectLeadersResponse| {
             let topics = response.replica_election_results.iter();
             let codes = topics.flat_map(|topic| &topic.partition_result).map(|p| p.error_code);
-            is_not_controller([response.error_code].into_iter()) || is_not_controller(codes)
+            is_not_controller([response.error_code]) || is_not_controller(codes)
         };
         let response = self.client.call_controller(&request, refuses).await?;
         ClientError::check(response.error_code, None, || "ElectLeaders".into())?;
@@ -421,10 +417,8 @@ impl Admin {
             topics: None,
             ..ListPartitionReassignmentsRequest::default()
         };
-        let refuses = |response: &ListPartitionReassignmentsResponse| {
-            is_not_controller([response.error_code].into_iter())
-        };
-        let response = self.client.call_controller(&request, refuses).await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         let message = response.error_message.as_deref();
         ClientError::check(response.error_code, message, || "ListPartitionReassignments".into())?;
         let moving = response.topics.iter().flat_map(|topic| {

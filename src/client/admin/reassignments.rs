@@ -1,13 +1,11 @@
 //! Moves the replicas of partitions to other brokers (KIP-455) and log directories (KIP-113).
 
-use super::super::handle::Purpose;
 use super::partitions::{PerPartition, partition_error};
 use super::{Admin, is_not_controller};
 use crate::error::ClientError;
 use klog_base::{ErrorCode, TopicName, TopicPartition, group_by_topic};
 use klog_wire::alter_partition_reassignments::{
-    AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
-    ReassignableTopic,
+    AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
 use klog_wire::alter_replica_log_dirs::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
@@ -39,8 +37,7 @@ impl Admin {
         let topics = vec![AlterReplicaLogDirTopic { name, partitions, ..Default::default() }];
         let dirs = vec![AlterReplicaLogDir { path: path.into(), topics, ..Default::default() }];
         let request = AlterReplicaLogDirsRequest { dirs, ..Default::default() };
-        let connection = self.client.broker(broker, Purpose::General).await?;
-        let response = connection.call(&request, self.client.config().request_timeout).await?;
+        let response = self.client.call_broker(broker, &request).await?;
         let mut results = response.results.iter().flat_map(|topic| &topic.partitions);
         results.try_for_each(|it| ClientError::check(it.error_code, None, || path.to_owned()))
     }
@@ -72,10 +69,8 @@ impl Admin {
             topics: group_by_topic(partitions).into_iter().map(topic).collect(),
             ..AlterPartitionReassignmentsRequest::default()
         };
-        let refuses = |response: &AlterPartitionReassignmentsResponse| {
-            is_not_controller([response.error_code].into_iter())
-        };
-        let response = self.client.call_controller(&request, refuses).await?;
+        let response =
+            self.client.call_controller(&request, |it| is_not_controller([it.error_code])).await?;
         let message = response.error_message.as_deref();
         ClientError::check(response.error_code, message, || "AlterPartitionReassignments".into())?;
         let results =

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use klog_base::host_port;
 use klog_client::{LogDir, QuorumDescription, QuorumReplica, RegisteredBroker, TopicDescription};
 use serde::Serialize;
 
-use super::{Controllers, Survey, Told, address};
+use super::{Controllers, Survey, Told};
 
 /// A voter that fetches later than this is not running, or cut off. Kafka's controllers fetch at least
 /// every 500 ms.
@@ -38,21 +39,6 @@ pub enum State {
 }
 
 impl State {
-    pub fn name(self) -> &'static str {
-        match self {
-            State::Online => "online",
-            State::Observer => "observer",
-            State::Fenced => "fenced",
-            State::Offline => "offline",
-            State::Unreachable => "unreachable",
-            State::DiskFailed => "disk-failed",
-            State::DiskFull => "disk-full",
-            State::SameAddress => "same-address",
-            State::BucketFailed => "bucket-failed",
-            State::Unknown => "unknown",
-        }
-    }
-
     fn is_wrong(self) -> bool {
         match self {
             State::Online | State::Observer | State::Unknown => false,
@@ -64,6 +50,12 @@ impl State {
             | State::SameAddress
             | State::BucketFailed => true,
         }
+    }
+}
+
+impl std::fmt::Display for State {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.serialize(f)
     }
 }
 
@@ -175,7 +167,7 @@ fn registered(
     NodeRow {
         role: Some(if vote.is_some() { "broker,controller" } else { "broker" }),
         rack: info.rack.clone(),
-        address: Some(address(&info.host, info.port)),
+        address: Some(host_port(&info.host, info.port)),
         version: told.and_then(|told| Some(format!("klog {}", told.klog_version.as_ref()?))),
         leads: Some(duties.leads),
         replicas: duties.replicas,
@@ -189,7 +181,7 @@ fn registered(
 fn readers(quorum: &QuorumDescription) -> impl Iterator<Item = NodeRow> {
     let voters = quorum.voters.iter().map(|voter| {
         let endpoint = voter.endpoints.first();
-        let address = endpoint.map(|endpoint| address(&endpoint.host, endpoint.port));
+        let address = endpoint.map(|endpoint| host_port(&endpoint.host, endpoint.port));
         let state = voter_state(voter, quorum);
         NodeRow { role: Some("controller"), address, ..unregistered(voter.id, state) }
     });

@@ -7,18 +7,12 @@ mod list;
 mod rule;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 
 /// List, create and delete ACLs, and explain what a user may do
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog acls create --allow User:alice --do read --on topic:orders --on 'group:billing-*'
-  klog acls explain User:alice write topic:orders"
-)]
+  klog acls explain User:alice write topic:orders")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -32,12 +26,8 @@ enum Command {
     Explain(explain::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Create(args) => create::run(args).await,
         Command::Delete(args) => delete::run(args).await,

@@ -6,7 +6,7 @@ use anyhow::anyhow;
 use klog_console::admin_args::{self, Common};
 use klog_console::connect::explain;
 use klog_console::exit::advise;
-use klog_console::output::{Row, Rows, count, note, or_dash};
+use klog_console::output::{Row, Rows, count, note};
 use klog_survey::stopping::{Outage, outages};
 use klog_survey::{Controllers, Survey, nodes};
 use serde::Serialize;
@@ -24,10 +24,6 @@ struct OutageRow {
 impl Row for OutageRow {
     const HEADER: &'static [&'static str] = &["stops", "topic", "partition"];
     const NUMBERS: &'static [&'static str] = &["partition"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![self.stops.to_owned(), or_dash(&self.topic), or_dash(&self.partition)]
-    }
 }
 
 pub async fn run(common: &Common, node: i32, wait: Option<Duration>) -> anyhow::Result<()> {
@@ -52,19 +48,16 @@ pub async fn run(common: &Common, node: i32, wait: Option<Duration>) -> anyhow::
         note(format!("node {node} can stop: the quorum and all partitions continue without it"));
         return Ok(());
     }
-    let mut rows = Rows::new(common.format);
-    for outage in found.iter().cloned() {
-        rows.push(match outage {
-            Outage::Quorum { .. } => OutageRow { stops: "quorum", topic: None, partition: None },
-            Outage::Offline { topic, partition } => {
-                OutageRow { stops: "offline", topic: Some(topic), partition: Some(partition) }
-            }
-            Outage::Writes { topic, partition } => {
-                OutageRow { stops: "writes", topic: Some(topic), partition: Some(partition) }
-            }
-        })?;
-    }
-    rows.finish()?;
+    let rows = found.iter().cloned().map(|outage| match outage {
+        Outage::Quorum { .. } => OutageRow { stops: "quorum", topic: None, partition: None },
+        Outage::Offline { topic, partition } => {
+            OutageRow { stops: "offline", topic: Some(topic), partition: Some(partition) }
+        }
+        Outage::Writes { topic, partition } => {
+            OutageRow { stops: "writes", topic: Some(topic), partition: Some(partition) }
+        }
+    });
+    Rows::of(common.format, rows)?.finish()?;
     let hint = "`klog cluster` shows nodes that are down or behind; `klog topics alter TOPIC -r 3` adds replicas";
     Err(advise(anyhow!(describe(node, &found)), hint))
 }

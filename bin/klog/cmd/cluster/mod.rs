@@ -14,21 +14,16 @@ mod status;
 use std::time::Duration;
 
 use clap::Subcommand;
-use klog_console::admin_args::{self, Common};
+use klog_console::admin_args::Common;
 use klog_console::logging::LogArgs;
 use klog_console::{named_configs, values};
-use klog_survey::address;
 
 /// Show the state of the cluster; change its nodes and settings
 ///
 /// Without a command, klog shows the nodes, the active controller, and partitions that lack a leader
 /// or a replica. The exit code is 1 if anything is wrong.
 #[derive(clap::Args, Debug)]
-#[command(
-    args_conflicts_with_subcommands = true,
-    disable_help_subcommand = true,
-    after_long_help = status::HELP
-)]
+#[command(args_conflicts_with_subcommands = true, after_long_help = status::HELP)]
 pub struct Args {
     #[command(subcommand)]
     command: Option<Command>,
@@ -61,11 +56,7 @@ enum Command {
     Scrub(scrub::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args, log))
-}
-
-async fn dispatch(args: Args, log: &LogArgs) -> anyhow::Result<()> {
+pub async fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
     match args.command {
         None => match args.can_stop {
             Some(node) => can_stop::run(&args.common, node, args.wait).await,

@@ -8,7 +8,7 @@ use klog_console::cluster::note_withheld;
 use klog_console::connect::explain;
 use klog_console::exit::advise;
 use klog_console::hidden;
-use klog_console::output::{ListFormat, Row, Rows, Stdout, count, items, note, or_dash};
+use klog_console::output::{ListFormat, Row, Rows, Stdout, count, items, note};
 use klog_console::survey::advised;
 use klog_survey::nodes::{self, NodeRow};
 use klog_survey::partitions::{self, PartitionRow};
@@ -44,20 +44,16 @@ struct ClusterRow {
 }
 
 impl Row for ClusterRow {
-    const HEADER: &'static [&'static str] = &[];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.kind.to_owned(),
-            or_dash(&self.cluster_id),
-            or_dash(&self.controller),
-            or_dash(&self.controller_epoch),
-            self.partitions.to_string(),
-            self.offline.to_string(),
-            self.under_replicated.to_string(),
-            self.moving.to_string(),
-        ]
-    }
+    const HEADER: &'static [&'static str] = &[
+        "kind",
+        "cluster_id",
+        "controller",
+        "controller_epoch",
+        "partitions",
+        "offline",
+        "under_replicated",
+        "moving",
+    ];
 }
 
 /// The pause between two looks at a cluster that is not healthy yet.
@@ -133,11 +129,7 @@ pub async fn run(common: &Common, wait: Option<Duration>) -> anyhow::Result<()> 
     let voters = look.quorum().map_or(1, |quorum| quorum.voters.len());
     let Look { client, survey, nodes, partitions } = look;
     summary(&client, &survey, &partitions, common.format)?;
-    let mut rows = Rows::new(common.format);
-    for node in nodes {
-        rows.push(node)?;
-    }
-    rows.finish()?;
+    Rows::of(common.format, nodes)?.finish()?;
     print_partitions(&partitions, common.format)?;
     if let Some(reason) = survey.disks_withheld() {
         note_withheld("sizes and disks", reason);
@@ -196,9 +188,7 @@ fn summary(
         moving: survey.moving.len(),
     };
     if format != ListFormat::Table {
-        let mut rows = Rows::new(format);
-        rows.push(row)?;
-        return rows.finish();
+        return Rows::of(format, [row])?.finish();
     }
     let controller = match (&survey.controllers, row.controller) {
         (Controllers::Missing, _) => "none".to_owned(),
@@ -214,9 +204,7 @@ fn summary(
     if row.moving > 0 {
         line.push(format!("{} moving", row.moving));
     }
-    let mut out = Stdout::new();
-    out.buffer().extend_from_slice(items(&line).as_bytes());
-    out.flush()
+    Stdout::new().print(items(&line))
 }
 
 fn print_partitions(partitions: &[PartitionRow], format: ListFormat) -> anyhow::Result<()> {
@@ -225,9 +213,7 @@ fn print_partitions(partitions: &[PartitionRow], format: ListFormat) -> anyhow::
     if format == ListFormat::Table && !partitions.is_empty() {
         rows.title("\npartitions with a problem")?;
     }
-    for partition in partitions.iter().take(shown).cloned() {
-        rows.push(partition)?;
-    }
+    rows.extend(partitions.iter().take(shown).cloned())?;
     rows.finish()?;
     if partitions.len() > shown {
         let more = count(partitions.len() - shown, "more partition");

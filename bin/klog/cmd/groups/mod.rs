@@ -20,19 +20,14 @@ mod state;
 
 use clap::Subcommand;
 use klog_client::Admin;
-use klog_console::logging::LogArgs;
-use klog_console::{admin_args, cluster, named_configs};
+use klog_console::{cluster, named_configs};
 
 /// List, describe, reset and delete consumer groups
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog groups list --lag
   klog groups describe billing
-  klog groups reset billing --topic orders --to -1h --dry-run"
-)]
+  klog groups reset billing --topic orders --to -1h --dry-run")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -50,12 +45,8 @@ enum Command {
     Import(import::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Describe(args) => describe::run(args).await,
         Command::Reset(args) => reset::run(args).await,

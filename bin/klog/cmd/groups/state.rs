@@ -1,7 +1,7 @@
 //! `klog groups describe --state`
 
 use klog_client::GroupDescription;
-use klog_console::output::{ListFormat, Row, Rows, or_dash};
+use klog_console::output::{ListFormat, Row, Rows};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -20,18 +20,6 @@ impl Row for StateRow {
         &["group", "type", "state", "coordinator", "protocol", "epoch", "members"];
     const NUMBERS: &'static [&'static str] = &["coordinator", "epoch", "members"];
     const WIDE_ONLY: &'static [&'static str] = &["protocol", "type", "epoch"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.group.clone(),
-            self.r#type.clone(),
-            self.state.clone(),
-            self.coordinator.to_string(),
-            or_dash(&self.protocol),
-            or_dash(&self.epoch),
-            self.members.to_string(),
-        ]
-    }
 }
 
 /// Prints a line per group.
@@ -39,17 +27,14 @@ impl Row for StateRow {
 /// # Errors
 /// If stdout cannot be written.
 pub fn print(groups: &[GroupDescription], format: ListFormat) -> anyhow::Result<()> {
-    let mut rows = Rows::new(format);
-    for group in groups {
-        rows.push(StateRow {
-            group: group.group.clone(),
-            r#type: group.kind.to_string(),
-            state: group.state.to_string(),
-            coordinator: group.coordinator,
-            protocol: group.protocol.clone(),
-            epoch: group.epoch,
-            members: group.members.len(),
-        })?;
-    }
-    rows.finish()
+    let rows = groups.iter().map(|group| StateRow {
+        group: group.group.clone(),
+        r#type: group.kind.to_string(),
+        state: group.state.to_string(),
+        coordinator: group.coordinator,
+        protocol: group.protocol.clone(),
+        epoch: group.epoch,
+        members: group.members.len(),
+    });
+    Rows::of(format, rows)?.finish()
 }

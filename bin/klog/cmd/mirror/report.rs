@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::anyhow;
 use klog_base::{TopicName, printable_message, with_causes};
 use klog_console::exit::Hint as _;
-use klog_console::output::{ListFormat, Progress, Row, Rows, count, note, or_dash, size};
+use klog_console::output::{ListFormat, Progress, Row, Rows, count, note, size};
 use klog_mirror::{
     Compared, CopyObserver, Extent, Groups, MirrorError, Partition, PieceCount, PlannedChange,
     PlannedTopic, Positions, RefusedGroups, Topic,
@@ -35,8 +35,7 @@ impl Row for Copied {
     }
 
     fn plain(&self) -> Vec<String> {
-        let numbers = [self.partitions as u64, self.records, self.bytes, self.groups as u64];
-        [self.topic.clone()].into_iter().chain(numbers.map(|it| it.to_string())).collect()
+        self.fields()
     }
 }
 
@@ -77,9 +76,8 @@ impl Report {
         if !is_complete && self.records == 0 {
             return Ok(());
         }
-        let mut rows = Rows::new(format);
-        self.topics.into_values().try_for_each(|copied| rows.push(copied))?;
-        rows.finish_or(|| "the source has no topics that you may see".to_owned())
+        Rows::of(format, self.topics.into_values())?
+            .finish_or(|| "the source has no topics that you may see".to_owned())
     }
 }
 
@@ -148,12 +146,6 @@ struct Planned {
 impl Row for Planned {
     const HEADER: &'static [&'static str] = &["topic", "change", "partitions", "offsets", "groups"];
     const NUMBERS: &'static [&'static str] = &["partitions", "offsets", "groups"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers =
-            [self.partitions.to_string(), self.offsets.to_string(), self.groups.to_string()];
-        [self.topic.clone(), self.change.to_owned()].into_iter().chain(numbers).collect()
-    }
 }
 
 /// Prints the result of `--dry-run`.
@@ -176,21 +168,12 @@ pub fn print_plan(planned: Vec<PlannedTopic>, format: ListFormat) -> anyhow::Res
 }
 
 #[derive(Serialize)]
-#[serde(transparent)]
 struct ComparedRow(Compared);
 
 impl Row for ComparedRow {
     const HEADER: &'static [&'static str] =
         &["topic", "equal", "cleaned", "pending", "different", "detail"];
     const NUMBERS: &'static [&'static str] = &["equal", "cleaned", "pending", "different"];
-
-    fn cells(&self) -> Vec<String> {
-        let numbers = [self.0.equal, self.0.cleaned, self.0.pending, self.0.different];
-        let mut cells = vec![self.0.topic.clone()];
-        cells.extend(numbers.map(|number| number.to_string()));
-        cells.push(or_dash(&self.0.detail));
-        cells
-    }
 
     fn is_bad(&self) -> bool {
         self.0.pending > 0 || self.0.different > 0
@@ -208,9 +191,7 @@ pub fn print_comparison(compared: Vec<Compared>, format: ListFormat) -> anyhow::
         true => "the column detail names the first difference of each topic",
         false => "the same command without --verify copies the pending records",
     };
-    let mut rows = Rows::new(format);
-    compared.into_iter().try_for_each(|row| rows.push(row))?;
-    rows.finish()?;
+    Rows::of(format, compared)?.finish()?;
     match bad {
         0 => Ok(()),
         _ => Err(anyhow!("the sides differ in {}", count(bad, "topic"))).hint(hint),

@@ -6,18 +6,13 @@ mod set;
 mod unset;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 use klog_console::output::{Row, or_dash};
 use klog_quota::{Part, QuotaEntity};
 use serde::{Serialize, Serializer};
 
 /// List, set and remove the quotas that limit the rates of clients
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Quotas, each per broker and second:
+#[command(after_long_help = "Quotas, each per broker and second:
   producer_byte_rate        bytes that clients produce
   consumer_byte_rate        bytes that clients fetch
   request_percentage        time that the broker spends on requests; 100 is one thread
@@ -26,8 +21,7 @@ use serde::{Serialize, Serializer};
 
 Examples:
   klog quotas set producer_byte_rate=1MiB consumer_byte_rate=2MiB --user alice
-  klog quotas list"
-)]
+  klog quotas list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -40,12 +34,8 @@ enum Command {
     Unset(unset::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Set(args) => set::run(args).await,
         Command::Unset(args) => unset::run(args).await,
@@ -88,13 +78,9 @@ impl Row for Quota {
     const NUMBERS: &'static [&'static str] = &["value"];
 
     fn cells(&self) -> Vec<String> {
-        vec![
-            or_dash(&self.user),
-            or_dash(&self.client_id),
-            or_dash(&self.ip),
-            self.quota.clone(),
-            or_dash(&self.value),
-        ]
+        let mut cells = self.fields();
+        cells[4] = or_dash(&self.value);
+        cells
     }
 }
 

@@ -7,8 +7,6 @@ mod submit;
 mod takeover;
 
 use clap::Subcommand;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 use klog_console::output::ListFormat;
 use klog_console::schemas::{RegistryOnlyArgs, no_registry};
 use klog_registry::client::RegistryClient;
@@ -17,13 +15,9 @@ use klog_registry::client::RegistryClient;
 ///
 /// Works with every registry that has Confluent's REST API.
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog schemas register orders-value order.avsc --registry http://127.0.0.1:8081
-  klog schemas list --profile production"
-)]
+  klog schemas list --profile production")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -56,12 +50,8 @@ impl Common {
     }
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => read::list(args).await,
         Command::Get(args) => read::get(args).await,
         Command::Register(args) => submit::register(args).await,

@@ -3,7 +3,7 @@
 use klog_base::Order as _;
 use klog_console::admin_args::{Common, admin};
 use klog_console::connect::explain;
-use klog_console::output::{Row, Rows, or_dash};
+use klog_console::output::{Row, Rows};
 use klog_console::values;
 use regex::Regex;
 use serde::Serialize;
@@ -40,16 +40,6 @@ impl Row for ListedTopic {
         &["name", "id", "partitions", "replication_factor", "internal"];
     const NUMBERS: &'static [&'static str] = &["partitions", "replication_factor"];
     const WIDE_ONLY: &'static [&'static str] = &["id", "internal"];
-
-    fn cells(&self) -> Vec<String> {
-        vec![
-            self.name.clone(),
-            or_dash(&self.id),
-            self.partitions.to_string(),
-            self.replication_factor.to_string(),
-            self.internal.to_string(),
-        ]
-    }
 }
 
 pub async fn run(args: Args) -> anyhow::Result<()> {
@@ -65,15 +55,12 @@ pub async fn run(args: Args) -> anyhow::Result<()> {
         None => "",
     };
     topics.order_by(|a, b| a.name.cmp(&b.name));
-    let mut rows = Rows::new(args.common.format);
-    for topic in topics {
-        rows.push(ListedTopic {
-            name: topic.name.to_string(),
-            id: known_id(topic.id),
-            partitions: topic.partitions,
-            replication_factor: topic.replication_factor,
-            internal: topic.internal,
-        })?;
-    }
-    rows.finish_or(|| answer.to_owned())
+    let rows = topics.into_iter().map(|topic| ListedTopic {
+        name: topic.name.to_string(),
+        id: known_id(topic.id),
+        partitions: topic.partitions,
+        replication_factor: topic.replication_factor,
+        internal: topic.internal,
+    });
+    Rows::of(args.common.format, rows)?.finish_or(|| answer.to_owned())
 }

@@ -7,19 +7,13 @@ mod password;
 
 use clap::Subcommand;
 use klog_client::SaslMechanism;
-use klog_console::admin_args;
-use klog_console::logging::LogArgs;
 use serde::Serialize;
 
 /// List, create and delete the users that log in with SCRAM
 #[derive(clap::Args, Debug)]
-#[command(
-    arg_required_else_help = true,
-    disable_help_subcommand = true,
-    after_long_help = "Examples:
+#[command(after_long_help = "Examples:
   klog users create alice
-  klog users list"
-)]
+  klog users list")]
 pub struct Args {
     #[command(subcommand)]
     command: Command,
@@ -32,12 +26,8 @@ enum Command {
     Delete(delete::Args),
 }
 
-pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    admin_args::run(log, dispatch(args.command))
-}
-
-async fn dispatch(command: Command) -> anyhow::Result<()> {
-    match command {
+pub async fn run(args: Args) -> anyhow::Result<()> {
+    match args.command {
         Command::List(args) => list::run(args).await,
         Command::Create(args) => create::run(args).await,
         Command::Delete(args) => delete::run(args).await,

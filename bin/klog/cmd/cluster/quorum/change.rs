@@ -1,6 +1,7 @@
 //! Adds a voter to the quorum, or removes one.
 
 use anyhow::Context as _;
+use klog_base::host_port;
 use klog_client::{
     Admin, ClientError, ConnectionError, QuorumDescription, QuorumEndpoint, QuorumReplica,
 };
@@ -12,7 +13,6 @@ use klog_survey::stopping;
 use serde::Serialize;
 
 use super::describe;
-use crate::cmd::cluster::address;
 
 /// A controller, as the user names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,9 +53,8 @@ pub async fn add(
 ) -> anyhow::Result<()> {
     let id = node.id;
     let quorum = describe(admin).await?;
-    if quorum.voters.iter().any(|voter| voter.id == id) {
-        anyhow::bail!("node {id} is already a voter");
-    }
+    let is_voter = quorum.voters.iter().any(|voter| voter.id == id);
+    anyhow::ensure!(!is_voter, "node {id} is already a voter");
     // The leader remembers a node's earlier disk for a while.
     let observers = quorum.observers.iter().filter(|observer| observer.id == id);
     let Some(observer) = observers.max_by_key(|observer| observer.last_fetch) else {
@@ -65,7 +64,7 @@ pub async fn add(
     };
     let directory_id = known_directory(observer)?;
     let endpoint = endpoint(admin, &quorum, node).await?;
-    let at = address(&endpoint.host, endpoint.port);
+    let at = host_port(&endpoint.host, endpoint.port);
     let mut outcome = Outcome::new(dry_run, format);
     if !dry_run {
         let added = admin.add_voter(id, directory_id, &[endpoint]).await;
