@@ -60,7 +60,21 @@ fn node(lines: &[Value], id: i32) -> &Value {
 
 /// The replicas of each partition of a topic.
 fn replicas(cluster: &KafkaCluster, topic: &str) -> Vec<Vec<i64>> {
-    let described = json(cluster, &format!("topics describe {topic}"));
+    replicas_in(&json(cluster, &format!("topics describe {topic}")))
+}
+
+/// The replicas after a move. Each broker learns of them by itself, so one may lag.
+fn agreed_replicas(cluster: &KafkaCluster, topic: &str) -> Vec<Vec<i64>> {
+    let seen_by =
+        |broker: &str| replicas_in(&json(cluster, &format!("topics describe {topic} -b {broker}")));
+    until("all brokers report the same replicas", || {
+        let mut seen = Vec::from_iter(cluster.bootstrap().split(',').map(seen_by));
+        seen.dedup();
+        if seen.len() == 1 { Ok(seen.remove(0)) } else { Err(seen) }
+    })
+}
+
+fn replicas_in(described: &[Value]) -> Vec<Vec<i64>> {
     let ids = |line: &Value| {
         let ids = line["replicas"].as_array().expect("a list").iter();
         ids.map(|id| id.as_i64().expect("an id")).collect()
@@ -115,15 +129,15 @@ fn replicas_move(controller: Program) {
     let cluster = KafkaCluster::with(&[controller], &programs, &PROPERTIES);
     klog(&cluster, "topics create t -p 6 -r 1").text();
     klog(&cluster, "cluster move t --to 1").text();
-    assert_eq!(replicas(&cluster, "t"), vec![vec![1]; 6]);
+    assert_eq!(agreed_replicas(&cluster, "t"), vec![vec![1]; 6]);
     let load = ClientLoad::start(&cluster.bootstrap(), "t", 6, None);
 
     let plan = json(&cluster, "cluster move t --spread --dry-run");
     assert_eq!((plan.len(), &plan[0]["dry_run"]), (4, &true.into()), "{plan:?}");
-    assert_eq!(replicas(&cluster, "t"), vec![vec![1]; 6]);
+    assert_eq!(agreed_replicas(&cluster, "t"), vec![vec![1]; 6]);
     let moved = json(&cluster, "cluster move t --spread --throttle 100MB");
     assert_eq!(moved.len(), 4, "{moved:?}");
-    let after = replicas(&cluster, "t");
+    let after = agreed_replicas(&cluster, "t");
     let count = |id: i64| after.iter().filter(|replicas| **replicas == [id]).count();
     assert_eq!([1, 2, 3].map(count), [2, 2, 2], "{after:?}");
     // The limit is gone.
@@ -133,9 +147,9 @@ fn replicas_move(controller: Program) {
     assert!(!rates.iter().any(is_rate), "{rates:?}");
 
     json(&cluster, "cluster move t --to 2,3");
-    assert_eq!(replicas(&cluster, "t"), vec![vec![2, 3]; 6]);
+    assert_eq!(agreed_replicas(&cluster, "t"), vec![vec![2, 3]; 6]);
     json(&cluster, "cluster drain 3");
-    let after = replicas(&cluster, "t");
+    let after = agreed_replicas(&cluster, "t");
     assert!(after.iter().all(|it| it.contains(&1) && it.contains(&2)), "{after:?}");
     assert_eq!(after.iter().filter(|it| it[0] == 1).count(), 3, "{after:?}");
     assert_eq!(node(&json(&cluster, "cluster"), 3)["size_bytes"], 0);
