@@ -74,7 +74,7 @@ fn panic_in_a_simulation_becomes_a_finding() {
     assert_eq!(finding(|| ()), None);
     let (invariant, detail) = finding(|| panic!("{} records are lost", 3)).unwrap();
     assert_eq!(invariant, "MatchesModel");
-    assert!(detail.starts_with("3 records are lost\nsrc/simulation/tests.rs:"), "{detail}");
+    assert!(detail.starts_with("3 records are lost\nsrc/testing/simulation/tests.rs:"), "{detail}");
     let (invariant, detail) = finding(|| {
         Rng::new(1).pick::<u8>(&[]);
     })
