@@ -101,7 +101,7 @@ impl Failure {
         }
     }
 
-    /// What a broker has refused, in the words of [`ClientError::Refused`].
+    /// The refused work, in the words of [`ClientError::Refused`].
     fn subject(&self) -> String {
         match self {
             Failure::Client(ClientError::Refused { what, .. })

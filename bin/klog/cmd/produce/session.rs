@@ -122,7 +122,7 @@ impl Session<'_> {
     /// Returns the number of written records, and lists the rest of the input as an omission.
     ///
     /// # Errors
-    /// That of the first failed record, or else that of `ended`.
+    /// The error of the first failed record, or else the error in `ended`.
     pub fn conclude(self, ended: anyhow::Result<()>, is_typed: bool) -> anyhow::Result<u64> {
         self.progress.finish();
         let tally = self.deliveries.tally();
