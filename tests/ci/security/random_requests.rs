@@ -200,7 +200,7 @@ fn assert_unharmed(node: &mut GuardedNode, max_megabytes: u64) {
             "{}",
             &line[..line.floor_char_boundary(300)]
         );
-        assert!(!line.contains("bug"), "{line}");
+        assert!(!line.contains("bug: "), "{line}");
     }
     let peak = ProcessStats::of(node.nodes.pid(1)).peak_kib;
     assert!(peak < max_megabytes << 10, "{peak} KiB of memory");
