@@ -1,9 +1,8 @@
 //! The cluster's metadata as one immutable value. Each refresh replaces the whole value.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
-use klog_base::{ErrorCode, Order as _, TopicId, TopicName, host_port};
+use klog_base::{ErrorCode, HashMap, Order as _, TopicId, TopicName, host_port};
 use klog_wire::metadata::{MetadataResponse, MetadataResponseTopic};
 
 /// Brokers, topics and partition leaders, as of the last metadata response.
@@ -80,7 +79,7 @@ impl Cluster {
     /// metadata would redirect the client to a former leader. If `complete`, topics that are
     /// missing from the response were deleted.
     pub(super) fn updated(&self, response: &MetadataResponse, complete: bool) -> Cluster {
-        let mut topics = if complete { HashMap::new() } else { self.topics.clone() };
+        let mut topics = if complete { HashMap::default() } else { self.topics.clone() };
         for topic in &response.topics {
             let Some(name) = topic.name.as_deref().and_then(|n| TopicName::new(n).ok()) else {
                 continue; // not a valid topic name

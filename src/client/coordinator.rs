@@ -1,16 +1,15 @@
 //! Finds the brokers that coordinate groups and transactions. Members and transactional producers
 //! cache their coordinator, and look it up again after an error.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::error::ClientError;
 use super::handle::{Client, Purpose};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 use klog_net::RequestConnection;
+use klog_os::sync::Mutex;
 use klog_wire::find_coordinator::FindCoordinatorRequest;
 
 /// Kafka's coordinator types, as FindCoordinator names them.

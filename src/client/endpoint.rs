@@ -5,7 +5,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex as SyncMutex;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
@@ -17,6 +16,7 @@ use super::random::backoff;
 use super::route::check_route;
 use klog_base::with_causes;
 use klog_net::RequestConnection;
+use klog_os::sync::Mutex as SyncMutex;
 
 #[derive(Debug)]
 pub(super) struct Endpoint {
@@ -128,6 +128,7 @@ impl Endpoint {
         }
         let report_at = outage.report_at(Instant::now());
         tokio::select! {
+            biased;
             connected = &mut connecting => return connected,
             () = tokio::time::sleep_until(report_at) => {}
         }

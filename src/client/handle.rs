@@ -1,12 +1,11 @@
 //! The client that producers, consumers and admins share: its connections and the cluster's
 //! metadata.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -17,8 +16,9 @@ use super::endpoint::Endpoint;
 use super::error::{ClientError, ConnectionError, Error};
 use super::metadata;
 use super::random::{backoff, random_u32};
-use klog_base::{ErrorCode, Order as _, TopicName, TopicPartition};
+use klog_base::{ErrorCode, HashMap, Order as _, TopicName, TopicPartition};
 use klog_net::RequestConnection;
+use klog_os::sync::Mutex;
 use klog_wire::Request;
 
 /// The time in which all brokers learn of a topic that another broker created.
@@ -106,7 +106,7 @@ impl Client {
             }
             tokio::time::sleep(pause).await;
         }
-        tokio::spawn(metadata::run(shared.clone(), closed.clone()));
+        klog_os::spawn(metadata::run(shared.clone(), closed.clone()));
         Ok(Client { shared, _alive: Arc::new(CloseOnDrop(closed)) })
     }
 
@@ -489,6 +489,7 @@ impl ClientShared {
 
     async fn open(&self, endpoint: &Endpoint) -> Result<Arc<RequestConnection>, ConnectionError> {
         tokio::select! {
+            biased;
             opened = endpoint.connection(&self.config, &self.cluster) => opened,
             () = self.closed.cancelled() => {
                 Err(ConnectionError::Closed { address: endpoint.address().to_owned() })

@@ -23,6 +23,8 @@
 //! suitable size. It logs through `tracing`, reads no files except for certificates and logins, and
 //! reports each record that it could not deliver.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod admin;
 pub mod assignor;
 mod cluster;

@@ -19,6 +19,7 @@ pub(super) async fn run(shared: Arc<ClientShared>, closed: CancellationToken) {
     loop {
         let started = Instant::now();
         tokio::select! {
+            biased;
             () = closed.cancelled() => return,
             () = shared.refresh_requested.notified() => {}
             () = tokio::time::sleep(shared.config.metadata_max_age) => {}
@@ -34,6 +35,7 @@ pub(super) async fn run(shared: Arc<ClientShared>, closed: CancellationToken) {
         }
         failures += 1;
         let refreshed = tokio::select! {
+            biased;
             () = closed.cancelled() => return,
             refreshed = refresh_once(&shared) => refreshed,
         };

@@ -1,7 +1,5 @@
-//! Random numbers for jitter and partitioning. None is a secret, so a failing system source is no
-//! error.
+//! Random numbers for jitter and partitioning.
 
-use std::hash::{BuildHasher, Hasher, RandomState};
 use std::time::Duration;
 
 use bytestring::ByteString;
@@ -10,10 +8,8 @@ use klog_base::TopicId;
 
 pub(super) fn random_u32() -> u32 {
     let mut bytes = [0; 4];
-    match getrandom::fill(&mut bytes) {
-        Ok(()) => u32::from_ne_bytes(bytes),
-        Err(_) => RandomState::new().build_hasher().finish() as u32,
-    }
+    klog_os::fill_random(&mut bytes);
+    u32::from_ne_bytes(bytes)
 }
 
 /// The id of a new member of a consumer or share group, in the form of Kafka's UUIDs.

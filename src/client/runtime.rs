@@ -6,8 +6,9 @@
 ///
 /// # Errors
 /// If the system cannot start a thread.
+#[allow(clippy::disallowed_types, reason = "only a real program calls this")]
 pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
-    let workers = std::thread::available_parallelism().map_or(1, |processors| processors.get() / 2);
+    let workers = klog_os::thread::processors() / 2;
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     builder.worker_threads(workers.clamp(1, 4)).enable_all().build()
 }

@@ -1,15 +1,14 @@
 //! A cache of open files, so that a broker can have more segments than file descriptors.
 
-use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
-
 use super::error::StorageError;
 use super::file_tail::FileWithTail;
 use klog_base::Order as _;
+use klog_base::{HashMap, HashSet};
+use klog_os::sync::Mutex;
 use klog_os::{Disk, DiskFile, OpenMode};
 
 /// Open segment files. The least recently used is evicted first; a reader that still holds one

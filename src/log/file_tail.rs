@@ -6,9 +6,8 @@ use std::os::fd::BorrowedFd;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
-
 use klog_base::Millis;
+use klog_os::sync::Mutex;
 use klog_os::{DiskFile, Map};
 
 /// A longer write is not kept: sendfile sends it without a copy.

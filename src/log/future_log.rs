@@ -70,7 +70,7 @@ impl Log {
 
     /// Notes the new name of the log's folder.
     pub(super) fn set_folder(&mut self, folder: PathBuf) {
-        self.files.forget_folders(&[self.folder.clone()].into());
+        self.files.forget_folders(&klog_base::HashSet::from_iter([self.folder.clone()]));
         self.segments.iter_mut().for_each(|segment| segment.set_folder(&folder));
         self.epochs.set_path(folder.join(LEADER_EPOCH_CHECKPOINT));
         self.folder = folder;

@@ -20,6 +20,8 @@
 //!
 //! Damage is reported, never skipped. A deleted file is renamed first and removed later.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod aborted;
 mod append;
 mod check;

@@ -6,7 +6,7 @@
 use std::mem::replace;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::BytesMut;
 
@@ -21,7 +21,7 @@ use klog_auth::Principal;
 use klog_base::millis;
 use klog_net::{Connection, Frame, FrameError, FrameLimits, HandshakeError};
 use klog_os::event_loops::Seat;
-use klog_os::{Deadline, StopSignal};
+use klog_os::{Deadline, Instant, StopSignal};
 use klog_wire::Request as _;
 use klog_wire::api_versions::ApiVersionsRequest;
 use klog_wire::produce::ProduceRequest;
@@ -41,6 +41,7 @@ pub(crate) async fn serve(service: Arc<impl Service>, mut connection: Connection
     let login_by = tokio::time::Instant::now() + LOGIN_TIME;
     let mut stop = StopSignal::new(server.accepting.clone());
     let secured = tokio::select! {
+        biased;
         secured = connection.secure(LOGIN_TIME.min(millis(server.config.io_timeout_ms))) => secured,
         () = &mut stop => return,
     };

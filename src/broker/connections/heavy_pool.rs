@@ -3,23 +3,18 @@
 //! system prefers the threads that serve small requests.
 
 use std::sync::Arc;
-use std::thread::available_parallelism;
 
-use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Semaphore;
 
 use klog_base::Gauge;
-
-/// The nice value of the pool's threads: a third of the usual weight, felt only under contention.
-const NICE: i32 = 5;
+use klog_os::LowPriorityPool;
 
 /// The thread pool for heavy requests.
 #[derive(Debug)]
 pub struct HeavyPool {
     permits: Arc<Semaphore>,
     threads: u32,
-    /// Used for its blocking threads only. `None` once dropped.
-    runtime: Option<Runtime>,
+    pool: LowPriorityPool,
     waiting: Gauge,
 }
 
@@ -36,16 +31,12 @@ impl HeavyPool {
     /// A pool with one thread fewer than there are processors, and at least one. Threads start on
     /// demand.
     pub fn new() -> HeavyPool {
-        let processors = available_parallelism().map_or(1, usize::from);
+        let processors = klog_os::thread::processors();
         let threads = u32::try_from(processors - 1).unwrap_or(1).max(1);
         let permits = Arc::new(Semaphore::new(threads as usize));
-        let runtime = Builder::new_current_thread()
-            .max_blocking_threads(threads as usize)
-            .thread_name("heavy")
-            .on_thread_start(|| klog_os::platform::lower_thread_priority(NICE))
-            .build()
-            .expect("a runtime without drivers needs nothing from the system");
-        HeavyPool { permits, threads, runtime: Some(runtime), waiting: Gauge::default() }
+        let pool = LowPriorityPool::new("heavy", 0, threads as usize)
+            .expect("a pool without workers needs nothing from the system");
+        HeavyPool { permits, threads, pool, waiting: Gauge::default() }
     }
 
     /// The number of running and waiting jobs.
@@ -68,7 +59,11 @@ impl HeavyPool {
             let _permit = permit;
             job()
         };
-        match self.runtime.as_ref()?.spawn_blocking(run).await {
+        let running = {
+            let _entered = self.pool.handle().enter();
+            klog_os::blocking(run)
+        };
+        match running.await {
             Ok(done) => Some(done),
             Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
             Err(_) => None,
@@ -79,15 +74,6 @@ impl HeavyPool {
     pub async fn stop(&self) {
         let _all = self.permits.acquire_many(self.threads).await;
         self.permits.close();
-    }
-}
-
-impl Drop for HeavyPool {
-    /// Leaves running jobs to themselves: a drop may happen where blocking is not allowed.
-    fn drop(&mut self) {
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
     }
 }
 

@@ -1,6 +1,8 @@
 //! Serves connections: accepts them, logs clients in, keeps their requests in order, and limits their
 //! memory and their rates. A [`Service`] answers the requests. The server trusts no bytes from a socket.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod authentication;
 mod connection;
 mod dispatched;
@@ -151,7 +153,7 @@ impl Server {
 /// Serves the connections of a listener until the server closes.
 pub fn serve_listener(service: &Arc<impl Service>, listener: Arc<Listener>) {
     let (server, service) = (service.server(), service.clone());
-    server.connections.spawn(server.accepting.clone().run_until_cancelled_owned(async move {
+    let accept = server.accepting.clone().run_until_cancelled_owned(async move {
         let Server { connections, connection_rates, accepting, .. } = service.server();
         loop {
             let connection = listener.accept().await;
@@ -160,7 +162,11 @@ pub fn serve_listener(service: &Arc<impl Service>, listener: Arc<Listener>) {
                 false => connection_rates.admit(connection.listener(), connection.peer().ip()),
             };
             if let Admission::Refused(pause) = admission {
-                connections.spawn(drop_after(pause, connection, accepting.clone()));
+                klog_os::spawn(connections.track_future(drop_after(
+                    pause,
+                    connection,
+                    accepting.clone(),
+                )));
                 continue;
             }
             Seat::spawn(|seat| {
@@ -172,7 +178,8 @@ pub fn serve_listener(service: &Arc<impl Service>, listener: Arc<Listener>) {
             // Open connections get their turn between the new ones of a flood.
             tokio::task::yield_now().await;
         }
-    }));
+    });
+    klog_os::spawn(server.connections.track_future(accept));
 }
 
 /// Closes a connection later, so that its client does not try again at once.

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use parking_lot::Mutex;
 use tracing::level_filters::LevelFilter;
+
+use klog_os::sync::Mutex;
 
 /// The name of the root logger, from which all others inherit.
 pub const ROOT: &str = "root";

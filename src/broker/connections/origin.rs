@@ -2,12 +2,12 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::authentication::Proof;
 use super::quotas::Throttle;
 use klog_auth::Principal;
 use klog_net::ListenerName;
+use klog_os::Instant;
 
 /// The connection that a request came from.
 #[derive(Clone, Debug)]

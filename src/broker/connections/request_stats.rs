@@ -2,12 +2,11 @@
 //! a name nor takes a lock here.
 
 use std::sync::Arc;
-use std::thread::available_parallelism;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog_base::{Counter, Durations, ErrorCode, Gauge, Sharded};
 use klog_net::FrameError;
-use klog_os::Chunk;
+use klog_os::{Chunk, Instant};
 use klog_wire::fetch::FetchRequest;
 use klog_wire::{Fields, Request as _};
 
@@ -110,7 +109,7 @@ impl RequestStats {
     /// All counters at zero.
     pub fn new() -> Arc<RequestStats> {
         Arc::new(RequestStats {
-            apis: Sharded::new(available_parallelism().map_or(1, usize::from)),
+            apis: Sharded::new(klog_os::thread::processors()),
             errors: (0..KEYS * CODES).map(|_| Counter::default()).collect(),
             closed: Default::default(),
         })

@@ -4,7 +4,9 @@
 use std::future::{Future, poll_fn};
 use std::mem::take;
 use std::pin::pin;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use klog_os::Instant;
 
 /// The length of a time slice: a few small requests. A shorter one would cost more in switches than
 /// it serves.

@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use bytes::Bytes;
 use bytestring::ByteString;
@@ -17,6 +16,7 @@ use klog_connections::{
     Answer, Dispatched, Origin, Proof, Refusal, Reply, RequestQuota, Server, Service, time_polls,
 };
 use klog_image::Image;
+use klog_os::Instant;
 use klog_wire::alter_configs::AlterConfigsRequest;
 use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
 use klog_wire::envelope::EnvelopeRequest;

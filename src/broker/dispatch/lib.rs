@@ -4,6 +4,8 @@
 //! the table. Handlers hold no lock over an `.await`, and acknowledge no record that the node could
 //! lose.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 pub mod authorization;
 mod blocking;
 pub mod dispatch;

@@ -34,6 +34,7 @@ where
     }
     Reply::Blocked(Box::pin(async move {
         let served = tokio::select! {
+            biased;
             served = controller.store.serve(request) => served,
             () = node.tasks.stopping() => None,
         };

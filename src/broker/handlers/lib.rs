@@ -2,6 +2,8 @@
 //! for Produce and Fetch, which are in `klog-dispatch`. Handlers hold no lock over an `.await`, and
 //! acknowledge no record that the node could lose.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 pub mod apis;
 mod authorization;
 mod columns;

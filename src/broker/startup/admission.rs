@@ -69,6 +69,7 @@ impl Admission<'_> {
         };
         let admitted = async {
             tokio::select! {
+                biased;
                 registered = register => registered,
                 refused = twin => refused,
             }

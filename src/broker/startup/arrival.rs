@@ -9,7 +9,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::identity_error::IdentityError;
@@ -274,7 +273,7 @@ async fn disagreement(own: &NodeFacts, answers: &[Surveyed]) -> Option<String> {
 
 /// Two lists may have the name and the address of one server.
 async fn is_same_server(one: &str, other: &str) -> bool {
-    let resolve = async |server| Vec::from_iter(lookup_host(server).await.into_iter().flatten());
+    let resolve = async |server| klog_os::resolve_address(server).await.unwrap_or_default();
     one == other || {
         let (one, other) = (resolve(one).await, resolve(other).await);
         one.iter().any(|address| other.contains(address))

@@ -2,7 +2,7 @@
 //! else. The active controller describes the topics and deletes the objects of deleted ones; each
 //! coordinator copies the offsets of its groups.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::start_error::StartError;
-use klog_base::{LeaderEpoch, Order as _, TopicId, count, millis, quoted};
+use klog_base::{HashMap, HashSet, LeaderEpoch, Order as _, TopicId, count, millis, quoted};
 use klog_config::{BrokerConfig, Topology};
 use klog_dispatch::Node;
 use klog_image::records::topics::PartitionRecord;
@@ -75,9 +75,9 @@ pub(crate) fn start(node: &Arc<Node>) {
         node: node.clone(),
         tiering: tiering.clone(),
         cluster: None,
-        topics: HashMap::new(),
-        emptied: HashSet::new(),
-        offsets: HashMap::new(),
+        topics: HashMap::default(),
+        emptied: HashSet::default(),
+        offsets: HashMap::default(),
         hasher: RandomState::new(),
     };
     tiering.spawn(catalog.run());

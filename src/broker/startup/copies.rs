@@ -139,7 +139,7 @@ impl QuorumMembership {
             sleep(pause).await;
         }
         waiting.end();
-        if suspect.is_restored && suspect.has_voters {
+        if suspect.is_restored && suspect.has_voters && !Protection::OutdatedLeaders.is_off() {
             sleep_until(begun + outdated_leader_wait(config)).await;
         }
         let old = suspect.old_address.filter(|_| !suspect.is_new_copy);

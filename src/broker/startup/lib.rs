@@ -2,6 +2,8 @@
 //! parts of each role, listens and serves; [`Broker::shutdown`] stops cleanly. The node's metrics and
 //! its periodic work are here too.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod admission;
 mod arrival;
 mod background;

@@ -2,11 +2,9 @@
 //! is empty, and notices when the nodes of a cluster call it.
 
 use std::sync::{Arc, Once};
-use std::time::Instant;
 
 use bytes::{Bytes, BytesMut};
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 
 use klog_auth::Principal;
 use klog_base::{Cursor, ErrorCode};
@@ -16,7 +14,7 @@ use klog_connections::{Admitted, BrokerAccounts, LOGIN_TIME, LoginError, SaslLis
 use klog_dispatch::{Authorizer, Served};
 use klog_handlers::APIS;
 use klog_net::{Connection, FileSending, FrameLimits, Listener, MemoryPool};
-use klog_os::{Chunk, Os};
+use klog_os::{Chunk, Instant, Os, TaskSet};
 use klog_quorum::{CONTROLLERS, Heard, NodeFacts};
 use klog_raft::{QuorumApi, QuorumIdentity, Request as QuorumRequest};
 use klog_wire::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
@@ -44,7 +42,7 @@ pub(crate) struct Called {
 /// Serves until it is dropped.
 pub(crate) struct Lobby {
     pub calls: mpsc::Receiver<Called>,
-    _accepting: JoinSet<()>,
+    _accepting: TaskSet<()>,
 }
 
 struct Shared {
@@ -80,7 +78,7 @@ impl Lobby {
             memory: MemoryPool::new(None),
             warned: Once::new(),
         });
-        let mut accepting = JoinSet::new();
+        let mut accepting = TaskSet::default();
         for listener in listeners {
             accepting.spawn(accept(shared.clone(), listener.clone()));
         }
@@ -89,7 +87,7 @@ impl Lobby {
 }
 
 async fn accept(shared: Arc<Shared>, listener: Arc<Listener>) {
-    let mut connections = JoinSet::new();
+    let mut connections = TaskSet::default();
     loop {
         let connection = listener.accept().await;
         while connections.try_join_next().is_some() {}

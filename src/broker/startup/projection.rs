@@ -67,6 +67,7 @@ async fn follow(
             }
         };
         tokio::select! {
+            biased;
             () = projection.ended() => return Ok(()),
             () = next_term => {}
             changed = changes.changed() => if changed.is_err() { return Ok(()) },

@@ -119,6 +119,6 @@ async fn reaches(host: &str, bound: IpAddr) -> bool {
     if bound.is_unspecified() {
         return is_local_host(host).await == Some(true);
     }
-    let found = tokio::net::lookup_host((host, 0)).await;
-    found.is_ok_and(|mut addresses| addresses.any(|at| at.ip() == bound))
+    let found = klog_os::resolve(host, 0).await;
+    found.is_ok_and(|addresses| addresses.iter().any(|at| at.ip() == bound))
 }

@@ -60,6 +60,7 @@ impl Starting<'_> {
         let controllers = (&*cluster.controllers, &links.controllers);
         let observed = async {
             tokio::select! {
+                biased;
                 observer = observe(config, os, cluster, &links.controllers) => Ok(observer?),
                 twin = until_controller_has_id(config, os, controllers) => Err(StartError::from(twin)),
             }

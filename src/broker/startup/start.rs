@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
 
@@ -23,7 +23,7 @@ use klog_coordinator::CoordinatorTopic;
 use klog_dispatch::{Node, blocking_or_panic};
 use klog_interbroker::{self as cluster, Cluster, Registered};
 use klog_net::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
-use klog_os::{Os, Tasks};
+use klog_os::{Instant, Os, Tasks};
 use klog_partition::{FolderOwner, Partitions, Replication, Storage, Tiering, dir_moves};
 use klog_quorum::{ControllerStore, copy_of};
 

@@ -1,11 +1,11 @@
 //! Tells the log and `/healthz` what a starting node waits for.
 
 use std::convert::Infallible;
-use std::time::{Duration, Instant};
-
-use parking_lot::Mutex;
+use std::time::Duration;
 
 use klog_net::ConnectionSettings;
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 use klog_quorum::{Heard, Surveyed, survey};
 
 /// Nodes that start together find each other within this time.
@@ -87,6 +87,7 @@ impl Waiting {
             }
         };
         let done = tokio::select! {
+            biased;
             done = work => done,
             never = explain => { let never: Infallible = never; match never {} }
         };

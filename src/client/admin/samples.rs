@@ -1,7 +1,6 @@
 //! Samples the offsets of one broker, for monitors. Nothing is retried: a monitor asks all brokers
 //! at the same time, and a dead one must not delay the others.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::super::error::ClientError;
@@ -9,7 +8,7 @@ use super::super::group_offsets;
 use super::super::handle::Purpose;
 use super::super::list_offsets::{EARLIEST, LATEST};
 use super::{Admin, GroupListing, GroupState, GroupType};
-use klog_base::TopicName;
+use klog_base::{HashMap, TopicName};
 use klog_net::RequestConnection;
 use klog_wire::list_groups::ListGroupsRequest;
 use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};

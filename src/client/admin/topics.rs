@@ -1,14 +1,12 @@
 //! Lists, describes, creates, extends and deletes topics.
 
-use std::collections::HashMap;
-
 use bytestring::ByteString;
 
 use super::super::error::ClientError;
 use super::super::handle::topic_error;
 use super::topic_defaults::TopicDefaults;
 use super::{Admin, is_not_controller};
-use klog_base::{ErrorCode, Order as _, TopicId, TopicName};
+use klog_base::{ErrorCode, HashMap, Order as _, TopicId, TopicName};
 use klog_wire::create_partitions::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic,
 };

@@ -54,7 +54,7 @@ impl Admin {
         password: &Secret,
     ) -> Result<(), ClientError> {
         let mut random = [0; SALT_BYTES];
-        getrandom::fill(&mut random).expect("the system has random bytes");
+        klog_os::fill_random(&mut random);
         let (salt, iterations) = (scram_salt(random), user.iterations);
         let salted = scram_salted_password(user.mechanism, password, &salt, iterations);
         let upsertion = ScramCredentialUpsertion {

@@ -2,11 +2,11 @@
 //! order for characters outside the Basic Multilingual Plane.
 
 use std::cmp::Ordering;
-use std::collections::HashMap;
 
 use bytestring::ByteString;
 
 use super::{Member, Members, TopicInfo};
+use klog_base::HashMap;
 use klog_base::Order as _;
 
 /// Compares strings as Java does.

@@ -5,7 +5,7 @@
 //! generations neither counts. A single claim of an old generation counts, as in Kafka: no other
 //! member has owned the partition since.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
@@ -13,6 +13,7 @@ use super::user_data::{read_cooperative, read_sticky};
 use super::{Assignments, Member, Members, Topics};
 use klog_assignment::protocol::PartitionsByName;
 use klog_assignment::uniform::{self, Subscriber};
+use klog_base::HashMap;
 
 /// The members' claims to own a partition.
 struct Claim {
@@ -60,7 +61,7 @@ pub(super) fn assign_cooperatively(members: &Members, topics: &Topics) -> Assign
 
 /// `reported` has each member's partitions and their generation.
 fn resolve_claims<'a>(reported: impl Iterator<Item = (&'a PartitionsByName, i32)>) -> Claims<'a> {
-    let mut claims = Claims::new();
+    let mut claims = Claims::default();
     for (at, (places, generation)) in reported.enumerate() {
         for (topic, partitions) in places {
             for partition in partitions {

@@ -266,9 +266,7 @@ impl OffsetReset {
             OffsetReset::Earliest => Some(StartAt::Earliest),
             OffsetReset::Latest => Some(StartAt::Latest),
             OffsetReset::ByDuration(age) => {
-                let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-                let now = now.map_or(0, |d| d.as_millis() as i64);
-                let since = now.saturating_sub(age.as_millis() as i64);
+                let since = klog_os::wall_clock().0.saturating_sub(age.as_millis() as i64);
                 Some(StartAt::Timestamp(Millis(since)))
             }
             OffsetReset::Error => None,

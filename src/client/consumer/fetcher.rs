@@ -38,6 +38,7 @@ pub(super) async fn run(shared: Arc<ConsumerShared>, stop: CancellationToken) {
     loop {
         let wake_at = step(&shared, &stop);
         tokio::select! {
+            biased;
             () = &mut stopped => break,
             () = shared.fetch_wakeup.notified() => {}
             Ok(()) = updates.changed() => { updates.borrow_and_update(); }
@@ -64,7 +65,7 @@ fn step(shared: &Arc<ConsumerShared>, stop: &CancellationToken) -> Instant {
     drop((plan, state));
     for (broker, request) in fetches {
         let (shared, stop) = (shared.clone(), stop.clone());
-        tokio::spawn(async move {
+        klog_os::spawn(async move {
             tokio::select! {
                 biased; // do not open a connection after the consumer has closed its own
                 () = stop.cancelled() => {}
@@ -76,7 +77,7 @@ fn step(shared: &Arc<ConsumerShared>, stop: &CancellationToken) -> Instant {
     }
     for (leader, lookups) in lookups {
         let shared = shared.clone();
-        tokio::spawn(async move {
+        klog_os::spawn(async move {
             look_up(&shared, leader, lookups).await;
             shared.fetch_wakeup.notify_one();
             shared.records_ready.notify_one();

@@ -19,7 +19,6 @@ mod topic_discovery;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -35,6 +34,7 @@ use super::error::{ClientError, ConsumeError};
 use super::handle::{Client, Purpose};
 use super::record::{ConsumedRecord, StartAt};
 use klog_base::{TopicId, TopicName, TopicPartition};
+use klog_os::sync::Mutex;
 
 /// Reads assigned partitions. All methods take `&self`; use one `poll` at a time.
 #[derive(Debug)]
@@ -79,7 +79,7 @@ impl Consumer {
             fetch_wakeup: Notify::new(),
         });
         let stop = CancellationToken::new();
-        tokio::spawn(fetcher::run(shared.clone(), stop.clone()));
+        klog_os::spawn(fetcher::run(shared.clone(), stop.clone()));
         Consumer { shared, poll_timer: PollTimer::default(), stop }
     }
 

@@ -2,8 +2,9 @@
 
 use std::pin::Pin;
 
-use parking_lot::Mutex;
 use tokio::time::{Instant, Sleep, sleep_until};
+
+use klog_os::sync::Mutex;
 
 /// A timer for all waits of a consumer. Setting a timer to an earlier time than all others costs
 /// a system call, which wakes the runtime's timer thread. So this timer keeps the deadline of an

@@ -27,8 +27,9 @@ impl Consumer {
             .iter()
             .filter_map(|(topic, number)| TopicPartition::new(topic, *number))
             .collect();
-        tokio::spawn(async move {
+        klog_os::spawn(async move {
             tokio::select! {
+                biased;
                 () = discover_partitions(shared, topics, known, interval) => {}
                 () = stop.cancelled() => {}
             }

@@ -1,14 +1,14 @@
 //! Turns fetched batches into records: checks, decompresses and filters them, and advances the
 //! position. Pure.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
 
 use super::super::config::{ConsumerConfig, Isolation};
 use super::super::error::ConsumeError;
 use super::super::record::{ConsumedRecord, Header};
-use klog_base::TopicPartition;
+use klog_base::{HashSet, TopicPartition};
 use klog_record::{
     Batch, BatchHeader, Batches, RecordIter, TimestampType, check_crc, records, split_fetched,
 };
@@ -39,7 +39,7 @@ impl CompletedFetch {
             bytes: bytes.len(),
             batches: split_fetched(bytes),
             aborted: aborted.into(),
-            aborting: HashSet::new(),
+            aborting: HashSet::default(),
             current_batch: None,
         }
     }

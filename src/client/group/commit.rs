@@ -26,6 +26,7 @@ pub(super) async fn run_offset_task(shared: Arc<GroupShared>) {
     loop {
         let wake_at = [commit_at, retry_at].into_iter().flatten().min();
         tokio::select! {
+            biased;
             () = shared.bookkeeping.notified() => {}
             () = sleep_until(wake_at) => {}
         }

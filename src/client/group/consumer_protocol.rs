@@ -43,6 +43,7 @@ pub(super) async fn run(shared: Arc<GroupShared>) {
         match action {
             Action::Stop => return,
             Action::Wait(until) => tokio::select! {
+                biased;
                 () = shared.membership.notified() => {}
                 () = tokio::time::sleep_until(until) => {}
                 Ok(()) = updates.changed() => {}
@@ -56,6 +57,7 @@ pub(super) async fn run(shared: Arc<GroupShared>) {
             }
             Action::Send(request) => {
                 let result = tokio::select! {
+                    biased;
                     result = send(&shared, &request) => result,
                     () = until_closing(&shared) => continue,
                 };

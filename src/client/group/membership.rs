@@ -47,6 +47,7 @@ pub(super) async fn run(shared: Arc<GroupShared>) {
             }
             Step::Wait(until) => {
                 tokio::select! {
+                    biased;
                     () = shared.membership.notified() => {}
                     () = tokio::time::sleep_until(until) => {}
                     Ok(()) = updates.changed() => {}
@@ -110,6 +111,7 @@ async fn join(
         }
     };
     let result = tokio::select! {
+        biased;
         result = result => result,
         () = until_closing(shared) => return Ok(()),
     };
@@ -196,6 +198,7 @@ async fn heartbeat(shared: &GroupShared, failures: u32) -> Result<(), ClientErro
         Ok(())
     };
     let result = tokio::select! {
+        biased;
         result = result => result,
         () = until_closing(shared) => return Ok(()),
     };

@@ -24,7 +24,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -43,6 +42,7 @@ use super::handle::{Client, Purpose};
 use super::producer::transaction::GroupMetadata;
 use super::record::{ConsumedRecord, StartAt};
 use klog_base::{TopicName, TopicPartition};
+use klog_os::sync::Mutex;
 
 /// Consumes topics as a member of a consumer group. All methods take `&self`; use one `poll` at a
 /// time.
@@ -192,6 +192,7 @@ impl GroupConsumer {
             }
             let left = give_up_at.saturating_duration_since(Instant::now());
             tokio::select! {
+                biased;
                 records = self.shared.consumer.poll(left) => return records.map(GroupEvent::Records),
                 () = event => {}
             }
@@ -408,8 +409,9 @@ fn spawn_until(
     task: Pin<Box<dyn Future<Output = ()> + Send>>,
 ) -> JoinHandle<()> {
     let stop = stop.clone();
-    tokio::spawn(async move {
+    klog_os::spawn(async move {
         tokio::select! {
+            biased;
             () = task => {}
             () = stop.cancelled() => {}
         }

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Instant;
 
-use parking_lot::Mutex;
-
 use super::super::error::ProduceError;
 use super::super::record::RecordMetadata;
 use klog_base::TopicName;
+use klog_os::sync::Mutex;
 
 /// The broker's acknowledgement of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +61,7 @@ impl BatchOutcome {
         count: u32,
         result: Result<BatchMetadata, ProduceError>,
     ) {
-        let at = Instant::now();
+        let at = klog_os::Instant::now().into_std();
         let wakers = {
             let mut state = self.state.lock();
             state.ranges.push(CompletedRange { first, end: first + count, result, at });

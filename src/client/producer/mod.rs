@@ -21,9 +21,8 @@ mod window;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
-use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -39,6 +38,7 @@ use super::handle::Client;
 use super::partitioner::PartitionChoice;
 use super::record::{ProducerRecord, RecordMetadata};
 use klog_base::TopicName;
+use klog_os::sync::{Mutex, RwLock};
 use klog_record::HEADER_LEN;
 
 /// How long `send` waits for newer metadata if a record names a partition that the topic does not
@@ -130,7 +130,7 @@ impl Producer {
             transaction,
         });
         let stop = CancellationToken::new();
-        tokio::spawn(sender::Sender::new(shared.clone()).run(stop.clone()));
+        klog_os::spawn(sender::Sender::new(shared.clone()).run(stop.clone()));
         Producer { shared, stop }
     }
 
@@ -292,7 +292,7 @@ impl ProducerShared {
         // Keeps the transaction from ending before the record is in a batch.
         let _open =
             self.transaction.as_ref().map(|transaction| transaction.keep_open()).transpose()?;
-        let timestamp = record.timestamp.unwrap_or_else(now_millis);
+        let timestamp = record.timestamp.unwrap_or_else(|| klog_os::wall_clock().0);
         let number = || {
             let mut unfinished = self.unfinished.lock();
             let number = self.next_batch.fetch_add(1, Ordering::AcqRel);
@@ -393,8 +393,4 @@ impl Drop for WaitCounter<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::AcqRel);
     }
-}
-
-fn now_millis() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_millis() as i64)
 }

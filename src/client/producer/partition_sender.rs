@@ -325,14 +325,14 @@ impl Sender {
         if self.shared.config.acks == Acks::None {
             match connection.enqueue_without_response(&request, version) {
                 Ok(written) => {
-                    drop(tokio::spawn(async move { report(written.await.map(|()| None)) }))
+                    drop(klog_os::spawn(async move { report(written.await.map(|()| None)) }))
                 }
                 Err(cause) => report(Err(cause)),
             }
             return;
         }
         match connection.enqueue(&request, version) {
-            Ok(response) => drop(tokio::spawn(async move {
+            Ok(response) => drop(klog_os::spawn(async move {
                 report(response.wait(timeout).await.map(Some));
             })),
             Err(cause) => report(Err(cause)),

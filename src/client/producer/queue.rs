@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -16,6 +15,7 @@ use super::super::error::ProduceError;
 use super::super::record::ProducerRecord;
 use super::delivery::{BatchOutcome, Delivery};
 use klog_base::TopicName;
+use klog_os::sync::Mutex;
 use klog_record::{BatchBuilder, BatchOptions, BuildError, Codec, HEADER_LEN};
 
 /// Buffer space that a new batch reserves at first.

@@ -1,7 +1,7 @@
 //! The background task that sends a producer's batches. Each leader gets up to five requests at a
 //! time; a request has at most one batch per partition.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -18,6 +18,7 @@ use super::ProducerShared;
 use super::partition_sender::PartitionSender;
 use super::produce_request::SentBatch;
 use super::window::ProducerIdAndEpoch;
+use klog_base::HashMap;
 use klog_net::RequestConnection;
 use klog_wire::produce::ProduceResponse;
 
@@ -64,9 +65,9 @@ impl Sender {
         let (events, incoming) = mpsc::unbounded_channel();
         Sender {
             shared,
-            senders: HashMap::new(),
+            senders: HashMap::default(),
             active: BTreeSet::new(),
-            brokers: HashMap::new(),
+            brokers: HashMap::default(),
             identity: None,
             identity_requested: false,
             identity_failures: 0,
@@ -82,8 +83,8 @@ impl Sender {
         loop {
             let wake_at = self.run_once();
             tokio::select! {
+                biased;
                 () = &mut stopped => break,
-                () = self.shared.wakeup.notified() => {}
                 Some(event) = self.incoming.recv() => {
                     self.on_event(event);
                     while let Ok(event) = self.incoming.try_recv() {
@@ -95,6 +96,7 @@ impl Sender {
                     for_active(&mut self.senders, &self.active, |it| it.on_metadata(&cluster));
                     self.shared.add_partitions_to_topics();
                 }
+                () = self.shared.wakeup.notified() => {}
                 () = sleep_until(wake_at) => {}
             }
         }
@@ -174,7 +176,7 @@ impl Sender {
         state.connecting = true;
         state.connection = None;
         let (client, events) = (self.shared.client.clone(), self.events.clone());
-        tokio::spawn(async move {
+        klog_os::spawn(async move {
             let connected = client.broker(broker, Purpose::Produce).await;
             let _ = events.send(SenderEvent::Connected(broker, connected));
         });
@@ -245,7 +247,7 @@ impl Sender {
         if needed && !self.identity_requested {
             self.identity_requested = true;
             let (client, events) = (self.shared.client.clone(), self.events.clone());
-            tokio::spawn(async move {
+            klog_os::spawn(async move {
                 let _ = events.send(SenderEvent::Identified(
                     super::partition_sender::new_identity(&client).await,
                 ));

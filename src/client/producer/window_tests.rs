@@ -257,7 +257,7 @@ fn records_stay_unique_and_ordered_under_random_faults() {
 fn one_round(random: &mut StdRng) {
     let (mut window, mut broker) = (window(), Broker::default());
     let mut on_the_wire: VecDeque<(SequencedBatch, Vec<u32>)> = VecDeque::new();
-    let mut lost = std::collections::HashSet::new();
+    let mut lost = klog_base::HashSet::default();
     let (mut next_record, mut written, mut uncertain, mut failed) = (0u32, vec![], vec![], vec![]);
     // Only the batches behind a forgotten one prove that it is written, so none may be abandoned.
     let crashes = random.random_bool(0.5);

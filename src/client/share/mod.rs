@@ -96,7 +96,7 @@ impl ShareConsumer {
         let (sender, assignment) = watch::channel(Ok(Assignment::new()));
         client.track(topics);
         ShareConsumer {
-            heartbeats: tokio::spawn(member.clone().stay(topics.to_vec(), sender)),
+            heartbeats: klog_os::spawn(member.clone().stay(topics.to_vec(), sender)),
             client: client.clone(),
             config,
             member,

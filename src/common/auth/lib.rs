@@ -5,6 +5,8 @@
 //! `sasl.jaas.config`. [`SaslServer`] is the server's side; it asks [`Accounts`] for passwords, keys
 //! and the owners of tokens, which [`TokenRules`] checks. [`AclIndex`] decides what a principal may do. Pure: random bytes are an argument.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod acl;
 mod acl_filter;
 mod acl_host;

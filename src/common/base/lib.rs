@@ -8,6 +8,7 @@ mod counters;
 mod cursor;
 mod error_code;
 mod ids;
+mod maps;
 mod messages;
 mod parallel;
 mod percent;
@@ -31,6 +32,7 @@ pub use ids::{
     BrokerId, LeaderEpoch, Millis, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId,
     TopicPartition,
 };
+pub use maps::{HashKeys, HashMap, HashSet, seed_maps};
 pub use messages::{count, millis, quoted, repair_command, shortened, size, with_causes};
 pub use parallel::{in_parallel, threads_each};
 pub use percent::percent_encoded;

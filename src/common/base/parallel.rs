@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Calls `work` with each item, on up to `threads` threads. Returns the results in the order of the
-/// items.
+/// items. A simulation has only its own thread.
 pub fn in_parallel<T: Sync, R: Send>(
     threads: usize,
     items: &[T],
@@ -21,7 +21,7 @@ pub fn in_parallel<T: Sync, R: Send>(
         done
     };
     let threads = threads.clamp(1, items.len().max(1));
-    if threads == 1 {
+    if threads == 1 || crate::maps::is_seeded() {
         return take().into_iter().map(|(_, result)| result).collect();
     }
     let mut all: Vec<(usize, R)> = std::thread::scope(|scope| {

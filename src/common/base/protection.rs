@@ -1,7 +1,9 @@
 //! Protections that tests can switch off, to show that they would notice the harm.
 
-/// A rule that keeps records from being lost, repeated or mixed up. It always holds, except in a build with
-/// the feature `unprotected`, in which the environment variable `KLOG_UNPROTECTED` may name it.
+use std::cell::Cell;
+
+/// A rule that keeps records from being lost, repeated or mixed up. It always holds, except in a test's
+/// simulation, and in a build with the feature `unprotected`, where `KLOG_UNPROTECTED` may name it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Protection {
     /// With `flush.messages`, records are on disk before they are acknowledged.
@@ -46,19 +48,34 @@ pub enum Protection {
     BucketId,
     /// A new cluster serves only once it survives the loss of a voter.
     FirstVoters,
+    /// A restored controller waits until a leader that it may have helped to replace has given up.
+    OutdatedLeaders,
+    /// A fetch session reports a partition's offsets again in a new leader epoch.
+    SessionEpochs,
+    /// A trim in the bucket waits for the followers.
+    TieredTrims,
+}
+
+thread_local! {
+    static SWITCHED_OFF: Cell<Option<Protection>> = const { Cell::new(None) };
 }
 
 impl Protection {
-    #[cfg(not(feature = "unprotected"))]
-    #[inline]
-    pub const fn is_off(self) -> bool {
-        false
+    /// Switches one protection off for the simulation on this thread; `None` switches it on again.
+    pub fn switch_off(protection: Option<Protection>) {
+        SWITCHED_OFF.set(protection);
     }
 
-    #[cfg(feature = "unprotected")]
+    #[inline]
     pub fn is_off(self) -> bool {
-        static OFF: std::sync::LazyLock<Option<String>> =
-            std::sync::LazyLock::new(|| std::env::var("KLOG_UNPROTECTED").ok());
-        OFF.as_ref().is_some_and(|name| *name == format!("{self:?}"))
+        #[cfg(feature = "unprotected")]
+        {
+            static OFF: std::sync::LazyLock<Option<String>> =
+                std::sync::LazyLock::new(|| std::env::var("KLOG_UNPROTECTED").ok());
+            if OFF.as_ref().is_some_and(|name| *name == format!("{self:?}")) {
+                return true;
+            }
+        }
+        SWITCHED_OFF.get() == Some(self)
     }
 }

@@ -4,6 +4,8 @@
 //! [`parse_yaml`] and [`parse_properties`] turn a file into [`Entry`]s, and [`BrokerConfig::load`]
 //! turns these into a [`BrokerConfig`]. klog refuses an invalid value and never repairs it.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod authorization;
 mod broker;
 mod broker_values;

@@ -1,6 +1,6 @@
 //! Merges a configuration: command line over file over defaults. Reports all problems at once.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use super::broker::{BrokerConfig, ROWS};
 use super::broker_values::{coarseness, synonym};
@@ -16,6 +16,7 @@ use super::unused_keys::{Accepted, UnusedKeys};
 use super::value::InvalidValue;
 use super::{Source, cluster};
 use crate::Topology;
+use klog_base::HashMap;
 use klog_base::Order as _;
 
 /// A file with more problems or unknown keys is probably not a broker's configuration.
@@ -241,7 +242,7 @@ impl BrokerConfig {
 
 /// The last entry of each key with its position, sorted by rising precedence.
 fn by_precedence(entries: &[Entry]) -> Vec<(usize, &Entry)> {
-    let mut last: HashMap<&str, (usize, &Entry)> = HashMap::new();
+    let mut last: HashMap<&str, (usize, &Entry)> = HashMap::default();
     for (at, entry) in entries.iter().enumerate() {
         let current = last.entry(&entry.key).or_insert((at, entry));
         if is_typed(entry) >= is_typed(current.1) {

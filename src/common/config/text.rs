@@ -1,11 +1,9 @@
 //! Reads config files: `klog.yaml`, which is flat and has Kafka's names, or `server.properties`.
 
-use std::collections::HashMap;
-
 use super::Source;
 use super::load::Entry;
 use super::problem::ConfigError;
-use klog_base::{self as base, Property};
+use klog_base::{self as base, HashMap, Property};
 
 /// The deepest nesting of brackets. The YAML parser's time grows with the square of the depth.
 const MAX_DEPTH: usize = 32;
@@ -48,7 +46,7 @@ pub fn parse_yaml(text: &str) -> (Vec<Entry>, Vec<ConfigError>) {
             message,
         })
         .collect();
-    let mut lines = HashMap::new();
+    let mut lines = HashMap::default();
     for (line, key) in keys(&text) {
         lines.entry(key).or_insert(line);
     }

@@ -1,6 +1,8 @@
 //! Opens the TCP connections of a client: directly, at a mapped address, or through a proxy. TLS and
 //! logins keep the name that the caller has asked for.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod proxy;
 
 use std::io::{self, ErrorKind};
@@ -11,6 +13,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use tokio::net::TcpStream;
 
+use klog_os::{Socket, resolve_address};
 use proxy::Proxy;
 
 /// The way to brokers, registries, buckets and issuers of tokens. The default connects directly.
@@ -117,7 +120,7 @@ impl Dialer {
     /// # Errors
     /// The failure, with the proxy or the mapped address if one applies.
     pub async fn connect(&self, address: &str) -> io::Result<TcpStream> {
-        Ok(self.dial(address, |_| true, None).await?)
+        self.dial(address, |_| true, None).await?.into_tcp()
     }
 
     /// [`Self::connect`] with a choice of IP addresses, and a time limit for each.
@@ -127,7 +130,7 @@ impl Dialer {
         address: &'a str,
         is_wanted: fn(&SocketAddr) -> bool,
         limit: Option<Duration>,
-    ) -> BoxFuture<'a, Result<TcpStream, DialError>> {
+    ) -> BoxFuture<'a, Result<Socket, DialError>> {
         Box::pin(async move {
             let open = |address| open(address, is_wanted, limit);
             let (way, fault, opened) = match (self.mapped(address), &self.proxy) {
@@ -164,12 +167,14 @@ async fn open(
     address: &str,
     is_wanted: fn(&SocketAddr) -> bool,
     limit: Option<Duration>,
-) -> Result<TcpStream, DialError> {
-    let found = tokio::net::lookup_host(address).await;
+) -> Result<Socket, DialError> {
+    let found = resolve_address(address).await;
     let mut last = DialError::Resolve(None);
-    for address in found.map_err(|cause| DialError::Resolve(Some(cause)))?.filter(is_wanted) {
+    for address in
+        found.map_err(|cause| DialError::Resolve(Some(cause)))?.into_iter().filter(is_wanted)
+    {
         let attempt =
-            tokio::time::timeout(limit.unwrap_or(Duration::MAX), TcpStream::connect(address));
+            tokio::time::timeout(limit.unwrap_or(Duration::MAX), Socket::connect(address));
         match attempt.await.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into())) {
             Ok(stream) => return Ok(stream),
             Err(cause) => last = cause.into(),

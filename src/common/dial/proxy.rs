@@ -5,8 +5,8 @@ use std::net::IpAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use klog_os::Socket;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 use super::{DialError, split};
 use klog_base::Secret;
@@ -50,9 +50,9 @@ impl Proxy {
     /// Turns a connection to the proxy into one to `target`.
     pub(super) async fn tunnel(
         &self,
-        mut stream: TcpStream,
+        mut stream: Socket,
         target: &str,
-    ) -> Result<TcpStream, DialError> {
+    ) -> Result<Socket, DialError> {
         let (host, port) = split(target).ok_or_else(|| refused("the target is not HOST:PORT"))?;
         let asked = match self.is_socks {
             true => self.ask_socks(&mut stream, host, port).await,
@@ -66,12 +66,7 @@ impl Proxy {
         }
     }
 
-    async fn ask_socks(
-        &self,
-        stream: &mut TcpStream,
-        host: &str,
-        port: u16,
-    ) -> Result<(), DialError> {
+    async fn ask_socks(&self, stream: &mut Socket, host: &str, port: u16) -> Result<(), DialError> {
         let methods: &[u8] = if self.login.is_some() { &[NO_LOGIN, PASSWORD] } else { &[NO_LOGIN] };
         stream.write_all(&counted(&[SOCKS5], methods)).await?;
         match (stream.read_u16().await?.to_be_bytes(), &self.login) {
@@ -108,7 +103,7 @@ impl Proxy {
         Ok(())
     }
 
-    async fn ask_http(&self, stream: &mut TcpStream, target: &str) -> Result<(), DialError> {
+    async fn ask_http(&self, stream: &mut Socket, target: &str) -> Result<(), DialError> {
         let mut request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n");
         if let Some((user, password)) = &self.login {
             let login = STANDARD.encode(format!("{user}:{}", password.expose()));

@@ -13,12 +13,11 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use klog_os::{Socket, TaskSet};
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsAcceptor;
 
@@ -52,9 +51,10 @@ pub trait Api: Send + Sync + 'static {
 impl Server {
     /// Serves an API for ever. Dropping the future closes all connections.
     pub async fn serve_api(mut self, api: Arc<impl Api>) {
-        let (mut connections, memory) = (JoinSet::new(), Arc::new(Memory::new()));
+        let (mut connections, memory) = (TaskSet::default(), Arc::new(Memory::new()));
         loop {
             let (stream, peer) = tokio::select! {
+                biased;
                 Some(_) = connections.join_next() => continue,
                 accepted = self.accept() => accepted,
             };
@@ -65,6 +65,7 @@ impl Server {
             let api = api.clone();
             connections.spawn(async move {
                 tokio::select! {
+                    biased;
                     () = client.serve(stream, api) => {}
                     () = until(watched) => tracing::debug!(%peer, "closed a slow or idle HTTP connection"),
                 }
@@ -90,9 +91,9 @@ struct Client {
 }
 
 impl Client {
-    async fn serve(mut self, stream: TcpStream, api: Arc<impl Api>) {
+    async fn serve(mut self, stream: Socket, api: Arc<impl Api>) {
         // Without it, responses are only slower.
-        let _ = stream.set_nodelay(true);
+        let _ = stream.tcp().and_then(|stream| stream.set_nodelay(true));
         let Some(config) = api.tls() else { return self.exchange(stream, api).await };
         match TlsAcceptor::from(config).accept(stream).await {
             Ok(stream) => {

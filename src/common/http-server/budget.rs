@@ -1,9 +1,11 @@
 //! A resource of a server, such as memory or threads, of which each user gets only a part.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use klog_base::HashMap;
+use klog_os::sync::Mutex;
 
 pub struct Budget {
     total: Arc<Semaphore>,
@@ -44,7 +46,7 @@ impl Budget {
     }
 
     fn part_of(&self, user: &str) -> Arc<Semaphore> {
-        let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut users = self.users.lock();
         if !users.contains_key(user) {
             users.retain(|_, part| Arc::strong_count(part) > 1);
         }

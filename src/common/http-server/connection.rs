@@ -16,9 +16,9 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use klog_os::Socket;
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -44,7 +44,7 @@ const MAX_DRAIN_TIME: Duration = Duration::from_secs(1);
 /// Serves one request. With TLS, a client that speaks plain HTTP gets a page too: [`PageSource`] decides
 /// which.
 pub(crate) async fn serve<S: PageSource>(
-    mut stream: TcpStream,
+    mut stream: Socket,
     tls: Option<Arc<ServerConfig>>,
     pages: Arc<S>,
 ) {
@@ -61,11 +61,11 @@ pub(crate) async fn serve<S: PageSource>(
 
 /// Performs the handshake; `None` if the client does not speak TLS.
 async fn secure(
-    stream: &mut TcpStream,
+    stream: &mut Socket,
     config: Arc<ServerConfig>,
-) -> io::Result<Option<TlsStream<&mut TcpStream>>> {
+) -> io::Result<Option<TlsStream<&mut Socket>>> {
     let mut first = [0];
-    match stream.peek(&mut first).await? {
+    match stream.tcp()?.peek(&mut first).await? {
         1.. if first[0] != HANDSHAKE => Ok(None),
         _ => TlsAcceptor::from(config).accept(stream).await.map(Some),
     }

@@ -8,6 +8,8 @@
 //!
 //! `api.rs` serves the schema registry on the same kind of socket, with its own limits.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod api;
 mod budget;
 mod connection;
@@ -23,14 +25,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use rustls::ServerConfig;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
 pub use self::api::Api;
 pub use self::budget::{Budget, Reservation};
 pub use self::request::{ApiRequest, BodyError};
 use klog_base::Secret;
+use klog_os::{ListeningSocket, Socket, TaskSet, resolve};
 
 /// The most open connections. A page takes milliseconds, so the oldest of 16 has a slow client.
 const CONNECTIONS: usize = 16;
@@ -75,12 +77,12 @@ pub type TlsConfigs = Box<dyn Fn() -> Arc<ServerConfig> + Send + Sync>;
 /// A listening HTTP server.
 #[derive(Debug)]
 pub struct Server {
-    sockets: Vec<TcpListener>,
+    sockets: Vec<ListeningSocket>,
 }
 
 impl Server {
     /// Makes one server of the sockets for all addresses of a host. They share its limits.
-    pub fn new(sockets: Vec<TcpListener>) -> Server {
+    pub fn new(sockets: Vec<ListeningSocket>) -> Server {
         Server { sockets }
     }
 
@@ -91,7 +93,8 @@ impl Server {
     #[deprecated(note = "use Server::new, which takes a socket for each address of a host")]
     pub async fn bind(host: &str, port: u16) -> io::Result<Server> {
         let host = if host.is_empty() { "0.0.0.0" } else { host };
-        Ok(Server::new(vec![TcpListener::bind((host, port)).await?]))
+        let address = *resolve(host, port).await?.first().ok_or(io::ErrorKind::AddrNotAvailable)?;
+        Ok(Server::new(vec![ListeningSocket::bind(address, 1024)?]))
     }
 
     /// The address of the first socket.
@@ -104,7 +107,7 @@ impl Server {
 
     /// Waits for a connection on any socket. The sockets take turns, so that a busy one cannot starve
     /// another.
-    async fn accept(&mut self) -> (TcpStream, SocketAddr) {
+    async fn accept(&mut self) -> (Socket, SocketAddr) {
         loop {
             let accepted = poll_fn(|context| {
                 for _ in 0..self.sockets.len() {
@@ -131,10 +134,11 @@ impl Server {
         tls: Option<TlsConfigs>,
         stop: CancellationToken,
     ) {
-        let mut connections = JoinSet::new();
+        let mut connections = TaskSet::default();
         let mut by_age: VecDeque<AbortHandle> = VecDeque::new();
         loop {
             let (stream, _) = tokio::select! {
+                biased;
                 () = stop.cancelled() => return,
                 accepted = self.accept() => accepted,
             };

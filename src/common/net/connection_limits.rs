@@ -1,13 +1,11 @@
 //! Limits on the number of connections, in total and per client address.
 
-use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
-
-use klog_base::Counter;
+use klog_base::{Counter, HashMap};
+use klog_os::sync::Mutex;
 
 /// Counts connections and enforces their limits.
 #[derive(Debug)]

@@ -20,6 +20,9 @@ pub struct DescriptorLimits {
 
 /// Raises the process's soft limit to its hard limit. Returns the new limit.
 pub fn raise_descriptor_limit() -> usize {
+    if let Some(host) = klog_os::host::simulated() {
+        return host.descriptor_limit();
+    }
     let limit = getrlimit(Resource::Nofile);
     // macOS reports no hard limit, but may refuse more than its OPEN_MAX.
     let wanted = [limit.maximum, limit.current.map(|current| current.max(10_240))];
@@ -32,7 +35,7 @@ pub fn raise_descriptor_limit() -> usize {
 /// rest for connections.
 pub fn split_descriptors(limit: usize, configured: DescriptorLimits) -> DescriptorLimits {
     let files = configured.files.min(limit / 4).max(16);
-    let loops = std::thread::available_parallelism().map_or(1, usize::from);
+    let loops = klog_os::thread::processors();
     let others = (OTHERS + PER_LOOP * loops).min(limit / 4);
     let left = limit.saturating_sub(files).saturating_sub(others).max(1);
     DescriptorLimits { connections: configured.connections.min(left), files }

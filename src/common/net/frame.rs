@@ -11,7 +11,7 @@ use tokio::io::Interest;
 use tokio::net::TcpStream;
 
 use super::memory_pool::{MemoryPool, PooledBytes, UNCOUNTED_BYTES};
-use klog_os::within;
+use klog_os::{Socket, within};
 use klog_tls::other_protocol;
 
 const LENGTH: usize = 4;
@@ -119,7 +119,7 @@ pub(super) trait Source: Sync {
     ) -> impl Future<Output = io::Result<usize>> + Send;
 }
 
-impl Source for TcpStream {
+impl Source for Socket {
     fn fill(
         &self,
         buffer: &mut BytesMut,
@@ -192,7 +192,15 @@ async fn read_rest(
     }
 }
 
-async fn fill(stream: &TcpStream, buffer: &mut BytesMut, step: usize) -> io::Result<usize> {
+async fn fill(socket: &Socket, buffer: &mut BytesMut, step: usize) -> io::Result<usize> {
+    let stream = match socket {
+        Socket::Tcp(stream) => stream,
+        Socket::Simulated(end) => {
+            poll_fn(|context| end.poll_readable(context)).await;
+            buffer.reserve(step);
+            return socket.try_read_buf(buffer);
+        }
+    };
     loop {
         poll_fn(|context| stream.poll_read_ready(context)).await?;
         let mut read = None;

@@ -13,6 +13,8 @@
 //! Certificates and tokens are off the path of a record, in `klog_tls` and `klog_oauth`. This crate
 //! exports those of their types that its own settings contain.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod connection_limits;
 mod file_descriptors;
 mod frame;
@@ -36,7 +38,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use tokio::net::TcpStream;
 
 pub use connection_limits::{ConnectionCounts, ConnectionLimits, ConnectionPermit, LimitReached};
 pub use file_descriptors::{DescriptorLimits, raise_descriptor_limit, split_descriptors};
@@ -66,13 +67,13 @@ use tls::TlsSession;
 pub use turns::take_turn;
 
 use klog_auth::Principal;
-use klog_os::Chunk;
+use klog_os::{Chunk, Socket};
 
 /// An open connection. It can read and send at the same time.
 #[derive(Debug)]
 pub struct Connection {
     /// `None` only during a move.
-    stream: Option<TcpStream>,
+    stream: Option<Socket>,
     peer: SocketAddr,
     listener: ListenerName,
     encryption: Encryption,
@@ -120,13 +121,11 @@ impl Connection {
     /// # Errors
     /// The system cannot watch another socket. The connection is closed.
     pub fn move_here(mut self) -> std::io::Result<Connection> {
-        if let Some(stream) = self.stream.take() {
-            self.stream = Some(TcpStream::from_std(stream.into_std()?)?);
-        }
+        self.stream = self.stream.take().map(Socket::move_here).transpose()?;
         Ok(self)
     }
 
-    fn socket(&self) -> &TcpStream {
+    fn socket(&self) -> &Socket {
         self.stream.as_ref().expect("a move restores the socket")
     }
 

@@ -1,18 +1,17 @@
 //! Listens on the addresses of a listener and accepts connections.
 
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::io::Errno;
-use socket2::{Domain, Protocol, Socket, Type};
-use tokio::net::TcpListener;
 
 use super::connection_limits::ConnectionLimits;
 use super::log_rate_limiter::LogRateLimiter;
 use super::{Connection, Encryption};
 use klog_base::Order as _;
+use klog_os::{ListeningSocket, Socket, resolve_now};
 use klog_tls::ListenerTls;
 
 /// Attempts to find a port that is free on all addresses of a host.
@@ -51,7 +50,7 @@ impl ListenerName {
 #[derive(Debug)]
 pub struct Listener {
     name: ListenerName,
-    socket: TcpListener,
+    socket: ListeningSocket,
     tls: Option<Arc<ListenerTls>>,
     limits: Arc<ConnectionLimits>,
     log_limiter: LogRateLimiter,
@@ -96,7 +95,9 @@ impl Listener {
             match self.socket.accept().await {
                 Ok((stream, peer)) => match self.limits.accept(peer.ip()) {
                     Ok(permit) => {
-                        if let Err(error) = stream.set_nodelay(true) {
+                        if let Socket::Tcp(stream) = &stream
+                            && let Err(error) = stream.set_nodelay(true)
+                        {
                             tracing::debug!(%peer, %error, "cannot set TCP_NODELAY");
                         }
                         let listener = self.name.clone();
@@ -135,7 +136,7 @@ impl Listener {
 /// # Errors
 /// The host has no address on this machine, or one of its addresses is in use: some clients would
 /// reach another program.
-pub fn bind_host(host: &str, port: u16, backlog: i32) -> Result<Vec<TcpListener>, BindError> {
+pub fn bind_host(host: &str, port: u16, backlog: i32) -> Result<Vec<ListeningSocket>, BindError> {
     let failed = |source| BindError { address: klog_base::host_port(host, port), source };
     let addresses = addresses(host, port).map_err(failed)?;
     let mut tries = if port == 0 { FREE_PORT_TRIES } else { 1 };
@@ -158,12 +159,12 @@ fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         // Some clients resolve this name without the hosts file, which may lack an address.
         "localhost" => {
             let loopback = [(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()];
-            let listed = (host, port).to_socket_addrs().into_iter().flatten();
+            let listed = resolve_now(host, port).into_iter().flatten();
             let listed = listed.filter(|address| address.ip().is_loopback());
             Ok(in_order(loopback.into_iter().chain(listed)))
         }
         host => {
-            let found = in_order((host, port).to_socket_addrs()?);
+            let found = in_order(resolve_now(host, port)?.into_iter());
             if found.is_empty() { Err(ErrorKind::AddrNotAvailable.into()) } else { Ok(found) }
         }
     }
@@ -184,18 +185,18 @@ fn in_order(found: impl Iterator<Item = SocketAddr>) -> Vec<SocketAddr> {
 }
 
 /// Listens on all `addresses` that this machine has, with the same port.
-fn bind_all(addresses: &[SocketAddr], backlog: i32) -> Result<Vec<TcpListener>, BindError> {
-    let mut sockets: Vec<TcpListener> = Vec::with_capacity(addresses.len());
+fn bind_all(addresses: &[SocketAddr], backlog: i32) -> Result<Vec<ListeningSocket>, BindError> {
+    let mut sockets: Vec<ListeningSocket> = Vec::with_capacity(addresses.len());
     let mut missing: Vec<BindError> = Vec::new();
     for address in addresses {
         let mut address = *address;
-        let bound = match sockets.first().map(TcpListener::local_addr) {
+        let bound = match sockets.first().map(ListeningSocket::local_addr) {
             Some(Err(error)) => Err(error),
             Some(Ok(first)) => {
                 address.set_port(first.port());
-                bind(address, backlog)
+                ListeningSocket::bind(address, backlog)
             }
-            None => bind(address, backlog),
+            None => ListeningSocket::bind(address, backlog),
         };
         match bound {
             Ok(socket) => sockets.push(socket),
@@ -222,20 +223,6 @@ fn is_missing(error: &io::Error) -> bool {
     let family = [Errno::AFNOSUPPORT, Errno::PROTONOSUPPORT].map(Errno::raw_os_error);
     error.kind() == ErrorKind::AddrNotAvailable
         || error.raw_os_error().is_some_and(|code| family.contains(&code))
-}
-
-fn bind(address: SocketAddr, backlog: i32) -> io::Result<TcpListener> {
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    socket.set_reuse_address(true)?;
-    if address.is_ipv6() {
-        // IPv4 clients come in by the IPv4 socket only. Each client then has one address, and
-        // limits per address apply.
-        socket.set_only_v6(true)?;
-    }
-    socket.set_nonblocking(true)?;
-    socket.bind(&address.into())?;
-    socket.listen(backlog)?;
-    TcpListener::from_std(socket.into())
 }
 
 #[cfg(test)]

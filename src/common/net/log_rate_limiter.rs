@@ -1,10 +1,11 @@
 //! Rate limits for log lines that clients can cause.
 
-use std::collections::HashMap;
 use std::hash::Hash;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use parking_lot::Mutex;
+use klog_base::HashMap;
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 
 const WINDOW: Duration = Duration::from_secs(1);
 const LINES_PER_WINDOW: u32 = 10;

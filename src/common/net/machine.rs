@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use tokio::net::TcpStream;
-use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+
+use klog_os::{Socket, TaskSet, resolve};
 
 /// A node that has been silent for so long is probed. It is longer than the time between two
 /// heartbeats, and than a leader of the quorum holds a fetch.
@@ -17,18 +17,17 @@ const BETWEEN_ATTEMPTS: Duration = Duration::from_millis(100);
 
 /// Whether none of a machine's addresses accepts or refuses a connection within half a second.
 pub async fn is_machine_gone(addresses: impl IntoIterator<Item = (String, u16)>) -> bool {
-    let mut attempts = JoinSet::new();
-    for address in addresses {
+    let mut attempts = TaskSet::default();
+    for (host, port) in addresses {
         // A name server that is slow says nothing about the machine.
-        let Ok(found) = tokio::net::lookup_host(address).await else { return false };
-        for (address, attempt) in found.flat_map(|it| (0..ATTEMPTS).map(move |at| (it, at))) {
+        let Ok(found) = resolve(&host, port).await else { return false };
+        for (address, attempt) in
+            found.into_iter().flat_map(|it| (0..ATTEMPTS).map(move |at| (it, at)))
+        {
             attempts.spawn(async move {
                 sleep(BETWEEN_ATTEMPTS * attempt).await;
-                match timeout(
-                    ANSWER_WITHIN - BETWEEN_ATTEMPTS * attempt,
-                    TcpStream::connect(address),
-                )
-                .await
+                match timeout(ANSWER_WITHIN - BETWEEN_ATTEMPTS * attempt, Socket::connect(address))
+                    .await
                 {
                     Ok(Ok(_)) => false,
                     Ok(Err(error)) => error.kind() == std::io::ErrorKind::HostUnreachable,
@@ -51,13 +50,13 @@ pub async fn is_machine_gone(addresses: impl IntoIterator<Item = (String, u16)>)
 mod tests {
     use std::net::SocketAddr;
 
-    use socket2::{Domain, Socket, Type};
+    use socket2::{Domain, Type};
 
     use super::*;
 
     /// A socket that listens and never accepts.
-    fn listening(backlog: i32) -> (Socket, SocketAddr) {
-        let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+    fn listening(backlog: i32) -> (socket2::Socket, SocketAddr) {
+        let socket = socket2::Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
         socket.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
         socket.listen(backlog).unwrap();
         let address = socket.local_addr().unwrap().as_socket().unwrap();
@@ -81,7 +80,7 @@ mod tests {
     async fn machine_is_gone_when_all_its_addresses_are_silent() {
         // The kernel drops a SYN for a full queue without an answer.
         let ((_full, silent), (_other, answering)) = (listening(0), listening(128));
-        let _queued = TcpStream::connect(silent).await.unwrap();
+        let _queued = Socket::connect(silent).await.unwrap();
         assert!(is_machine_gone([at(silent)]).await);
         assert!(!is_machine_gone([at(silent), at(answering)]).await);
     }

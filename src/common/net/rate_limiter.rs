@@ -1,10 +1,11 @@
 //! A rate limit per client, for requests that cost the broker lasting memory.
 
-use std::collections::HashMap;
 use std::hash::Hash;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use parking_lot::Mutex;
+use klog_base::HashMap;
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 
 /// With this many clients, those without a wait are removed.
 const SWEEP_AT: usize = 1024;

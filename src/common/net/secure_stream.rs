@@ -4,15 +4,15 @@ use std::future::Future;
 use std::io::{self, IoSlice};
 
 use bytes::BytesMut;
-use tokio::net::TcpStream;
 
 use super::frame::Source;
 use super::send::Sink;
 use super::tls::TlsSession;
+use klog_os::Socket;
 
 /// A socket with the TLS session on it.
 pub(super) struct SecureStream<'a> {
-    pub(super) socket: &'a TcpStream,
+    pub(super) socket: &'a Socket,
     pub(super) session: &'a TlsSession,
 }
 
@@ -29,7 +29,7 @@ impl Source for SecureStream<'_> {
 impl Sink for SecureStream<'_> {
     const BUFFERS: bool = true;
 
-    fn socket(&self) -> &TcpStream {
+    fn socket(&self) -> &Socket {
         self.socket
     }
 

@@ -5,13 +5,11 @@ use std::os::fd::AsFd as _;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use socket2::SockRef;
 use tokio::io::Interest;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
 use super::take_turn;
-use klog_os::{Chunk, FileSlice, READ_AHEAD};
+use klog_os::{Chunk, FileSlice, READ_AHEAD, Socket};
 
 /// The way to send file slices.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,7 +42,7 @@ pub(super) trait Sink {
     /// Whether the sink accepts bytes that the socket has not accepted yet.
     const BUFFERS: bool;
 
-    fn socket(&self) -> &TcpStream;
+    fn socket(&self) -> &Socket;
 
     /// Accepts some of the bytes without waiting.
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize>;
@@ -53,20 +51,15 @@ pub(super) trait Sink {
     fn try_flush(&self) -> io::Result<()>;
 }
 
-impl Sink for TcpStream {
+impl Sink for Socket {
     const BUFFERS: bool = false;
 
-    fn socket(&self) -> &TcpStream {
+    fn socket(&self) -> &Socket {
         self
     }
 
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
-        // Both calls bypass the kernel's layer for files, which writev passes.
-        match parts {
-            [] => Ok(0),
-            [one] => TcpStream::try_write(self, one),
-            _ => self.try_io(Interest::WRITABLE, || SockRef::from(self).send_vectored(parts)),
-        }
+        Socket::try_write(self, parts)
     }
 
     fn try_flush(&self) -> io::Result<()> {
@@ -229,7 +222,7 @@ async fn send_by_sendfile<S: Sink>(out: &mut Output<'_, S>, slice: &FileSlice) -
             loaded = position + most as u64;
         }
         out.writable(most).await?;
-        let stream = out.stream.socket();
+        let stream = out.stream.socket().tcp()?;
         let sent = stream.try_io(Interest::WRITABLE, || {
             let file = slice.file.as_fd().ok_or(io::ErrorKind::Unsupported)?;
             klog_os::platform::send_file(stream.as_fd(), file, &mut position, most)

@@ -5,29 +5,20 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio_rustls::client::TlsStream;
 use tokio_util::either::Either;
 
-/// `Left` without TLS.
-pub(super) type ReadHalf = Either<OwnedReadHalf, tokio::io::ReadHalf<TlsStream<TcpStream>>>;
+use klog_os::Socket;
+
+/// The socket of an outgoing connection; `Left` without TLS.
+pub(super) type Stream = Either<Socket, Box<TlsStream<TcpStream>>>;
+pub(super) type ReadHalf = Either<OwnedReadHalf, tokio::io::ReadHalf<Stream>>;
 /// With TLS, the last bytes are only sent by a flush.
-pub(super) type WriteHalf = Either<OwnedWriteHalf, tokio::io::WriteHalf<TlsStream<TcpStream>>>;
+pub(super) type WriteHalf = Either<OwnedWriteHalf, tokio::io::WriteHalf<Stream>>;
 
-/// The socket of an outgoing connection.
-pub(super) enum Stream {
-    Plain(TcpStream),
-    Tls(Box<TlsStream<TcpStream>>),
-}
-
-impl Stream {
-    /// Splits the stream for a task that reads and one that writes. Without TLS they share no lock.
-    pub(super) fn into_split(self) -> (ReadHalf, WriteHalf) {
-        match self {
-            Stream::Plain(stream) => {
-                let (read, write) = stream.into_split();
-                (Either::Left(read), Either::Left(write))
-            }
-            Stream::Tls(stream) => {
-                let (read, write) = tokio::io::split(*stream);
-                (Either::Right(read), Either::Right(write))
-            }
-        }
+/// Splits a stream for a task that reads and one that writes. With plain TCP they share no lock.
+pub(super) fn split(stream: Stream) -> (ReadHalf, WriteHalf) {
+    if let Either::Left(Socket::Tcp(stream)) = stream {
+        let (read, write) = stream.into_split();
+        return (Either::Left(read), Either::Left(write));
     }
+    let (read, write) = tokio::io::split(stream);
+    (Either::Right(read), Either::Right(write))
 }

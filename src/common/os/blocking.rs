@@ -7,6 +7,11 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::{JoinError, JoinHandle};
 use tokio_util::task::TaskTracker;
 
+use crate::event_loops::aside;
+use crate::host::simulated;
+use crate::spawn::result_of;
+use crate::thread::start_simulated;
+
 /// Starts `work` on the blocking pool. It runs to its end even if the caller stops waiting. A node
 /// that stops waits only for the work of [`Tasks::blocking`](crate::Tasks::blocking).
 ///
@@ -34,6 +39,14 @@ pub(crate) fn start<T: Send + 'static, W: FnOnce() -> T + Send + 'static>(
 
 /// tokio's code for a task is compiled once for each type of work.
 fn spawn(tracker: Option<&TaskTracker>, work: Box<dyn FnOnce() + Send>) -> JoinHandle<()> {
+    if let Some(host) = simulated() {
+        let tracked = tracker.map(TaskTracker::token);
+        let work = move || {
+            work();
+            drop(tracked);
+        };
+        return tokio::spawn(result_of(start_simulated(host, Box::new(work))));
+    }
     match tracker {
         Some(tracker) => tracker.spawn_blocking(work),
         None => tokio::task::spawn_blocking(work),
@@ -45,6 +58,7 @@ fn spawn(tracker: Option<&TaskTracker>, work: Box<dyn FnOnce() + Send>) -> JoinH
 pub fn in_place<T>(work: impl FnOnce() -> T) -> T {
     match Handle::try_current().map(|handle| handle.runtime_flavor()) {
         Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
+        _ if simulated().is_some() => aside(work),
         _ => work(),
     }
 }

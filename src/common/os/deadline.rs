@@ -29,7 +29,12 @@ struct PolledTask {
 }
 
 /// Restores [`POLLED`], also after a panic.
-struct OuterTask(Option<PolledTask>);
+pub(crate) struct OuterTask(Option<PolledTask>);
+
+/// Hides the task that this thread is polling, while it blocks and a simulation runs others.
+pub(crate) fn hide_task() -> OuterTask {
+    OuterTask(POLLED.take())
+}
 
 impl Drop for OuterTask {
     fn drop(&mut self) {

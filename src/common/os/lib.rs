@@ -4,32 +4,45 @@
 //! [`sim::SimOs`] is a simulated one that crashes on demand. All calls block: async code runs them
 //! on a blocking pool if they may wait for the disk.
 //!
+//! Sockets, tasks, threads, locks and the steady clock are functions and types of this crate. In a
+//! simulation they belong to its [`host`].
+//!
 //! This module neither retries nor interprets. Errors are returned unchanged.
 
 mod blocking;
 mod deadline;
 mod disk;
 pub mod event_loops;
+pub mod host;
 mod lock;
 pub mod platform;
+mod pool;
 mod real;
 pub mod sim;
 mod slice;
+mod socket;
+mod spawn;
 mod stop_signal;
+pub mod sync;
 mod tasks;
+pub mod thread;
 mod whole_file;
 
 use std::sync::{Arc, LazyLock};
-use std::time::Instant;
 
 pub use blocking::{blocking, in_place};
 pub use deadline::{Deadline, with_alarm, within};
 pub use disk::{Disk, DiskFile, Entry, FileSystem, Map, OpenMode, Space};
 pub use lock::{FolderLock, LockError};
+pub use pool::LowPriorityPool;
 pub use real::{RealDisk, own_file};
 pub use slice::{Chunk, FileSlice, READ_AHEAD};
+pub use socket::{ListeningSocket, Socket, is_own_address, resolve, resolve_address, resolve_now};
+pub use spawn::{TaskSet, spawn, spawn_on};
 pub use stop_signal::StopSignal;
 pub use tasks::Tasks;
+/// A time of the steady clock, which a simulation controls.
+pub use tokio::time::Instant;
 pub use whole_file::{read_whole_file, write_whole_file};
 
 use klog_base::Millis;
@@ -41,8 +54,24 @@ pub trait Clock: Send + Sync + std::fmt::Debug {
 
 /// The steady clock of this process, in ms. Unlike the wall clock, it never jumps.
 pub fn steady_ms() -> i64 {
-    static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
+    static STARTED: LazyLock<std::time::Instant> = LazyLock::new(std::time::Instant::now);
+    if let Some(host) = host::simulated() {
+        return host.steady_ms();
+    }
     i64::try_from(STARTED.elapsed().as_millis()).unwrap_or(i64::MAX)
+}
+
+/// The wall clock, for code that has no [`Os`].
+pub fn wall_clock() -> Millis {
+    host::simulated().map_or_else(|| real::SystemClock.now(), |host| host.os().clock.now())
+}
+
+/// Random bytes, for code that has no [`Os`].
+pub fn fill_random(out: &mut [u8]) {
+    match host::simulated() {
+        None => real::SystemEntropy.fill(out),
+        Some(host) => host.os().entropy.fill(out),
+    }
 }
 
 /// A source of random bytes.
@@ -50,7 +79,7 @@ pub trait Entropy: Send + Sync + std::fmt::Debug {
     fn fill(&self, out: &mut [u8]);
 }
 
-/// All that klog needs from the machine, except sockets. Cheap to clone.
+/// The disk, the wall clock and the random bytes of a machine. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Os {
     pub disk: Arc<dyn Disk>,
@@ -65,6 +94,11 @@ impl Os {
             clock: Arc::new(real::SystemClock),
             entropy: Arc::new(real::SystemEntropy),
         }
+    }
+
+    /// The machine of the calling process: the real one, unless the process is simulated.
+    pub fn current() -> Os {
+        host::simulated().map_or_else(Os::real, |host| host.os())
     }
 
     /// Names this run of the machine; `None` where the system has no such name.

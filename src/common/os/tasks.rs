@@ -43,7 +43,10 @@ impl Tasks {
 
     /// tokio's code for a task is compiled once for each type of future.
     fn spawn_boxed(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
-        self.running.spawn(self.stopping.clone().run_until_cancelled_owned(task));
+        let stopping = self.stopping.clone();
+        crate::spawn(self.running.track_future(async move {
+            stopping.run_until_cancelled_owned(task).await;
+        }));
     }
 
     /// Runs `work` on the blocking pool, to its end even if the caller stops waiting. `None` after

@@ -2,6 +2,8 @@
 //! long a client pauses that has exceeded it ([`SampledRate`], [`TokenBucket`]). Pure: the time is an
 //! argument.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod entity;
 mod key;
 mod limits;

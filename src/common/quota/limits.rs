@@ -1,11 +1,11 @@
 //! Finds the quota that applies to a client.
 
 use core::net::IpAddr;
-use std::collections::HashMap;
 
 use bytestring::ByteString;
 
 use super::{Part, QuotaEntity, QuotaKey};
+use klog_base::HashMap;
 
 /// All quotas.
 #[derive(Clone, Default, Debug)]

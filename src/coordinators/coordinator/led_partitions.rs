@@ -5,14 +5,13 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::RwLock;
-
 use super::id_partitioner::IdPartitioner;
 use super::leadership::Leadership;
 use super::topic::{CoordinatorTopic, LoadError, read_all};
 use klog_base::{ErrorCode, with_causes};
 use klog_config::Topology;
 use klog_os::steady_ms;
+use klog_os::sync::RwLock;
 use klog_partition::{Slot, Storage};
 use klog_record::Batch;
 

@@ -3,6 +3,8 @@
 //! [`led_partitions`] holds it, [`leadership`] appends to it, and the state machines of `group` and
 //! `txn` decide. On a single node, [`migration`] first moves ids that are in the wrong partition.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod groups;
 mod id_partitioner;
 mod leadership;

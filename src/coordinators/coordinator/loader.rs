@@ -4,9 +4,6 @@ use std::collections::BTreeSet;
 use std::mem::take;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Instant;
-
-use parking_lot::Mutex;
 
 use super::groups::GroupCoordinator;
 use super::leadership::Leadership;
@@ -16,6 +13,8 @@ use super::topic::CoordinatorTopic;
 use super::txns::TransactionCoordinator;
 use klog_base::ErrorCode;
 use klog_config::Topology;
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 use klog_partition::Storage;
 
 #[derive(Debug)]

@@ -9,6 +9,8 @@
 //! persistent state is Kafka's own records in `__consumer_offsets` ([`CoordinatorRecord`]); a
 //! restart rebuilds every group from them alone.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod assignor;
 mod classic;
 mod consumer;

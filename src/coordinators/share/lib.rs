@@ -5,6 +5,8 @@
 //! The share coordinator keeps the part of it that outlasts the leader, a [`ShareState`], in Kafka's
 //! records of `__share_group_state`.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod acknowledgements;
 mod delivery;
 #[cfg(test)]

@@ -7,6 +7,8 @@
 //! writes that ([`encode`]) and only then replaces the present one, so no request sees a state that
 //! a restart would not find ([`decode`]).
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod decisions;
 #[cfg(test)]
 mod random_tests;

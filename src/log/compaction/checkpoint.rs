@@ -3,12 +3,11 @@
 use crate::file_names::CLEANER_CHECKPOINT;
 use std::path::{Path, PathBuf};
 
-use parking_lot::Mutex;
-
 use crate::checkpoint_file::{self, Checkpoint, PartitionOffsets};
 use crate::error::StorageError;
 use klog_base::{Offset, TopicPartition};
 use klog_os::Disk;
+use klog_os::sync::Mutex;
 
 #[derive(Debug)]
 pub(crate) struct CleanerCheckpoint {

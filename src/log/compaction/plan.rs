@@ -1,6 +1,5 @@
 //! The first pass of compaction: finding the last record of each key.
 
-use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -12,7 +11,7 @@ use crate::check::{Interrupt, Read};
 use crate::error::{ReadError, StorageError};
 use crate::scan::{FileBatch, HeaderScan};
 use crate::truncation_count::SeenTruncations;
-use klog_base::{Millis, Offset};
+use klog_base::{HashMap, HashSet, Millis, Offset};
 use klog_os::{Disk, DiskFile, FileSlice};
 use klog_record::{Batch, BatchHeader, MAX_DECOMPRESSED_BYTES, Record, records};
 

@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -7,7 +7,9 @@ use proptest::prelude::*;
 use super::{CleanError, CleanLimits, Replacement};
 use crate::tests::data;
 use crate::{FileCache, Log, LogDir};
-use klog_base::{LeaderEpoch, Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use klog_base::{
+    HashMap, LeaderEpoch, Millis, Offset, PartitionIndex, TopicId, TopicName, TopicPartition,
+};
 use klog_config::TopicConfig;
 use klog_os::Os;
 use klog_record::{
@@ -126,7 +128,7 @@ impl Fixture {
 
 /// The last record of each key that is not a tombstone.
 fn last_values(all: &BTreeMap<i64, Write>) -> HashMap<u8, (i64, Vec<u8>)> {
-    let mut last = HashMap::new();
+    let mut last = HashMap::default();
     for (offset, (key, value)) in all {
         match value {
             Some(value) => drop(last.insert(*key, (*offset, value.clone()))),

@@ -2,10 +2,9 @@
 //! aborted, and which markers are obsolete. An obsolete marker is removed after
 //! `delete.retention.ms`, so that consumers can read it first.
 
-use std::collections::{HashMap, HashSet};
-
 use crate::index::{AbortedTxn, TxnIndexEntry};
 use crate::producer::{ProducerStates, TxnMarker};
+use klog_base::{HashMap, HashSet};
 use klog_record::{Batch, BatchHeader};
 
 /// The aborted transactions in the compacted range, by producer, in order of offset.
@@ -17,7 +16,7 @@ pub(crate) struct AbortedTxns {
 impl AbortedTxns {
     /// `entries` must be in order of their markers.
     pub(crate) fn new(entries: impl Iterator<Item = TxnIndexEntry>) -> AbortedTxns {
-        let mut by_producer: HashMap<i64, Vec<AbortedTxn>> = HashMap::new();
+        let mut by_producer: HashMap<i64, Vec<AbortedTxn>> = HashMap::default();
         for TxnIndexEntry { aborted, .. } in entries {
             by_producer.entry(aborted.producer_id).or_default().push(aborted);
         }

@@ -4,8 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use parking_lot::Mutex;
-
 use super::LogOffsets;
 use crate::checkpoint_file::{self, Checkpoint, PartitionOffsets};
 use crate::compaction::CleanerCheckpoint;
@@ -14,6 +12,7 @@ use crate::file_names::{LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT};
 use crate::offset_checkpoint::OffsetCheckpoint;
 use klog_base::{Offset, TopicPartition};
 use klog_os::Disk;
+use klog_os::sync::Mutex;
 
 /// The checkpoints of one directory, as loaded at the start and as written since.
 #[derive(Debug)]

@@ -71,7 +71,7 @@ impl LogDir {
         partition: &TopicPartition,
     ) -> Result<PathBuf, StorageError> {
         let (from, to) = (self.folder.join(name), self.folder.join(partition.to_string()));
-        self.files.forget_folders(&[from.clone()].into());
+        self.files.forget_folders(&klog_base::HashSet::from_iter([from.clone()]));
         self.os.disk.rename(&from, &to).map_err(StorageError::at("rename", from))?;
         if let Err(error) = self.sync_names() {
             self.fail(&error);
@@ -99,7 +99,7 @@ impl LogDir {
     ) -> Result<PathBuf, StorageError> {
         let from = self.folder.join(name);
         let to = self.folder.join(self.renamed(partition, DELETE_DIR_SUFFIX));
-        self.files.forget_folders(&[from.clone()].into());
+        self.files.forget_folders(&klog_base::HashSet::from_iter([from.clone()]));
         self.os.disk.rename(&from, &to).map_err(StorageError::at("rename", from))?;
         // The partition's log may be here, too.
         if !self.has_log(partition)? {

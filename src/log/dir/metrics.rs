@@ -1,11 +1,8 @@
 //! Durations of fsyncs in a log directory.
 
-use std::collections::HashSet;
-use std::time::Instant;
-
-use parking_lot::Mutex;
-
-use klog_base::{Durations, TopicPartition};
+use klog_base::{Durations, HashSet, TopicPartition};
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 
 #[derive(Debug, Default)]
 pub struct DirMetrics {

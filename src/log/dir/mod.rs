@@ -427,7 +427,9 @@ impl LogDir {
     }
 
     fn rename(&self, partition: &TopicPartition, suffix: &str) -> Result<PathBuf, StorageError> {
-        self.files.forget_folders(&[self.folder.join(partition.to_string())].into());
+        self.files.forget_folders(&klog_base::HashSet::from_iter([self
+            .folder
+            .join(partition.to_string())]));
         let to = self.rename_unsynced(partition, suffix)?;
         self.sync_names()?;
         Ok(to)

@@ -1,13 +1,12 @@
 //! Logs that a directory has lost, and stray folders: they hold records that klog no longer serves.
 //! klog never deletes a stray folder.
 
-use std::collections::HashSet;
 use std::path::PathBuf;
 
 use super::{LogDir, TrashFolder, partition_of};
 use crate::error::StorageError;
 use crate::file_names::{DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, STRAY_DIR_SUFFIX};
-use klog_base::TopicPartition;
+use klog_base::{HashSet, TopicPartition};
 
 impl LogDir {
     /// Renames the folder of a partition that belongs to no topic, as Kafka does. Returns the new path.

@@ -2,6 +2,8 @@
 //! decides who leads. Other nodes connect to its own listeners, and this node's broker does too. A
 //! single node without such a listener has none of this.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod lost_machines;
 mod probe;
 mod registration;
@@ -9,14 +11,13 @@ mod registration;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-
-use parking_lot::Mutex;
+use std::time::Duration;
 
 use klog_config::BrokerConfig;
 use klog_image::records::nodes::BrokerEndpoint;
 use klog_image::{ClusterAnswer, ClusterCommand, Command, Image, Sessions};
-use klog_os::{Tasks, steady_ms};
+use klog_os::sync::Mutex;
+use klog_os::{Instant, Tasks, steady_ms};
 use klog_quorum::{ControllerStore, MetadataStore, SubmitError};
 
 /// How often to look for brokers without a session.
@@ -119,6 +120,7 @@ async fn watch_sessions(controller: Arc<Controller>) {
     let mut terms = controller.store.terms();
     loop {
         tokio::select! {
+            biased;
             changed = terms.changed() => match changed {
                 Ok(()) if controller.is_active() => controller.probe_all(),
                 Ok(()) => {}

@@ -6,12 +6,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::JoinSet;
-
 use super::{Controller, fence_expired};
 use klog_image::asks_for_probes;
 use klog_image::records::nodes::RegisterBrokerRecord;
 use klog_net::{SUSPECT_AFTER, is_machine_gone};
+use klog_os::TaskSet;
 use klog_quorum::MetadataStore;
 
 const CHECK: Duration = Duration::from_millis(200);
@@ -22,6 +21,7 @@ pub(super) async fn watch(controller: Arc<Controller>) {
     let mut terms = controller.store.terms();
     loop {
         tokio::select! {
+            biased;
             changed = terms.changed() => if changed.is_err() { return },
             () = tokio::time::sleep(CHECK), if controller.is_active() => {}
         }
@@ -37,7 +37,7 @@ async fn fence_lost(controller: &Controller) {
     let is_suspect = |broker: &&RegisterBrokerRecord| {
         asks_for_probes(broker) && is_silent(controller, broker) && controller.has_reached(broker)
     };
-    let mut probes = JoinSet::new();
+    let mut probes = TaskSet::default();
     for broker in unfenced().filter(is_suspect).cloned() {
         let addresses: Vec<_> =
             broker.end_points.iter().map(|at| (at.host.to_string(), at.port)).collect();

@@ -9,14 +9,14 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::io::AsyncReadExt as _;
-use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::{Controller, fence_expired};
 use klog_image::records::nodes::RegisterBrokerRecord;
+use klog_os::{Instant, Socket};
 use klog_quorum::MetadataStore;
 use klog_wire::broker_registration::BrokerRegistrationRequest;
 
@@ -96,7 +96,7 @@ pub(crate) async fn reach_all(controller: Arc<Controller>) {
 
 async fn reach(controller: Arc<Controller>, broker: RegisterBrokerRecord) {
     for at in &broker.end_points {
-        if let Ok(Ok(_)) = timeout(REACHED_WITHIN, TcpStream::connect((&*at.host, at.port))).await {
+        if let Ok(Ok(_)) = timeout(REACHED_WITHIN, Socket::connect_host(&at.host, at.port)).await {
             let mut reached = controller.reached.lock();
             let epoch = reached.entry(broker.broker_id).or_default();
             *epoch = broker.broker_epoch.max(*epoch);
@@ -128,7 +128,7 @@ async fn is_gone(broker: &RegisterBrokerRecord) -> bool {
 /// many connections, though for longer.
 async fn accepts(host: &str, port: u16) -> bool {
     for _ in 0..ATTEMPTS {
-        match timeout(TIMEOUT, TcpStream::connect((host, port))).await {
+        match timeout(TIMEOUT, Socket::connect_host(host, port)).await {
             Ok(Ok(mut connection)) => {
                 if timeout(TIMEOUT, connection.read_u8()).await.is_err() {
                     return true;

@@ -1,7 +1,5 @@
 //! Creates and deletes ACLs. Each command is one change: all its records apply or none.
 
-use std::collections::{HashMap, HashSet};
-
 use super::command::{Answer, Refused, refuse};
 use super::records::security::{AccessControlEntryRecord, RemoveAccessControlEntryRecord};
 use super::stored::StoredRecords;
@@ -10,7 +8,7 @@ use klog_auth::{
     Acl, AclFilter, AclIndex, Operation, PatternFilter, PatternType, Permission, Principal,
     ResourceType,
 };
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashMap, HashSet, TopicId};
 
 /// The most ACLs that one change creates or deletes, as in Kafka.
 const MAX_CHANGES: usize = 10_000;
@@ -43,13 +41,13 @@ impl AclCommand {
 }
 
 fn create(image: &Image, acls: &[(Acl, TopicId)]) -> Vec<MetadataRecord> {
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     let new = acls.iter().filter(|(acl, _)| !image.acls().contains(acl) && seen.insert(acl));
     new.map(|(acl, id)| to_record(acl, *id).into()).collect()
 }
 
 fn delete(image: &Image, filters: &[AclFilter]) -> Result<(Answer, Vec<MetadataRecord>), Refused> {
-    let (mut by_name, mut broad) = (HashMap::<&str, Vec<usize>>::new(), Vec::new());
+    let (mut by_name, mut broad) = (HashMap::<&str, Vec<usize>>::default(), Vec::new());
     for (at, filter) in filters.iter().enumerate() {
         match filter.name.as_deref().filter(|_| filter.pattern != PatternFilter::Match) {
             Some(name) => by_name.entry(name).or_default().push(at),

@@ -1,12 +1,12 @@
 //! Decisions about configs: validates changes, and turns them into metadata records.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use super::MetadataRecord;
 use super::command::Refused;
 use super::image::{ConfigResource, Image, ResourceKind, config_record};
 use super::min_isr::{self, MIN_ISR};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashSet};
 use klog_config::{
     BrokerConfig, CORDONED_LOG_DIRS, GROUP_KEYS, Kind, TOPIC_KEYS, TopicConfig, UNUSED_TOPIC_KEYS,
     check_dynamic, client_metrics_key, group_key, kafka_broker_key, nearest, topic_key,

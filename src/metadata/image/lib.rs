@@ -6,6 +6,8 @@
 //! over Kafka's. Known records that klog has no use for are stored and written back. Unknown
 //! records are refused.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod acls;
 mod cluster_command;
 mod command;

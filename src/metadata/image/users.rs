@@ -1,13 +1,13 @@
 //! The users that log in with SCRAM.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 use bytestring::ByteString;
 
 use super::records::security::{RemoveUserScramCredentialRecord, UserScramCredentialRecord};
 use super::{Image, MetadataRecord};
 use klog_auth::{SaslMechanism, ScramCredential};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 use klog_wire::SecretBytes;
 use klog_wire::alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
@@ -65,7 +65,7 @@ pub(super) fn alter(
     request: &AlterUserScramCredentialsRequest,
 ) -> (AlterUserScramCredentialsResponse, Vec<MetadataRecord>) {
     let deleted = request.deletions.iter().map(|it| &it.name);
-    let mut mentions: HashMap<&ByteString, usize> = HashMap::new();
+    let mut mentions: HashMap<&ByteString, usize> = HashMap::default();
     for name in deleted.chain(request.upsertions.iter().map(|it| &it.name)) {
         *mentions.entry(name).or_default() += 1;
     }

@@ -141,7 +141,7 @@ impl JoinableCluster {
     /// # Errors
     /// The connection broke.
     pub async fn reserve_id(&self, own: &Address) -> Result<i32, ConnectionError> {
-        let os = Os::real();
+        let os = Os::current();
         // The cluster's metadata show the broker with this name, and its id.
         let marker = format!("{RESERVATION_RACK}{}", TopicId(os.random_id()));
         // A node that is asked names only brokers with the listener that it is asked on.

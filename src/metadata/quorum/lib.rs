@@ -5,6 +5,8 @@
 //!
 //! The store makes no decisions itself, and never loses a change that it acknowledged.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod controller_store;
 mod first_users;
 mod format;

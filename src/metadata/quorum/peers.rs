@@ -1,13 +1,12 @@
 //! Requests to the other nodes of the quorum: a connection for each address, with one request at a
 //! time.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use klog_base::host_port;
+use klog_base::{HashMap, host_port};
 use klog_net::{
     ConnectionError, ConnectionSettings, Link, RequestConnection, SUSPECT_AFTER, is_machine_gone,
 };
@@ -61,7 +60,7 @@ impl Peers {
             inbox,
             settings,
             identity: Arc::new(identity),
-            queues: HashMap::new(),
+            queues: HashMap::default(),
             probes_machines: false,
         }
     }
@@ -78,7 +77,7 @@ impl Peers {
                 identity: self.identity.clone(),
                 probes_machine: self.probes_machines,
             };
-            runtime.spawn(peer.run(requests));
+            klog_os::spawn_on(runtime, peer.run(requests));
             queue
         });
         let _ = queue.send((id, request)); // its task ends with the runtime only
@@ -100,6 +99,7 @@ impl Peer {
         while let Some((id, request)) = next {
             let probes = self.probes_machine && matches!(request, Request::Fetch(_));
             let response = tokio::select! {
+                biased;
                 response = self.ask(&request) => {
                     is_gone &= response.is_err();
                     response

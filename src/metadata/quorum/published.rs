@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
 
 use arc_swap::ArcSwap;
-use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use klog_base::host_port;
 use klog_image::Image;
+use klog_os::sync::Mutex;
 use klog_raft::Raft;
 
 #[derive(Debug)]

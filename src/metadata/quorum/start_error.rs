@@ -105,5 +105,5 @@ impl StartError {
 pub(super) fn end_process(error: &StartError) -> ! {
     let error = with_causes(error);
     tracing::error!(error, "stopping this node at once: the cluster's metadata cannot be applied");
-    std::process::exit(1)
+    klog_os::thread::exit_with_error()
 }

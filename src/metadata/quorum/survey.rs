@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tokio::task::JoinSet;
 
 use klog_base::{ErrorCode, Order as _, TopicId, with_causes};
 use klog_net::{ConnectionError, ConnectionSettings, RequestConnection};
+use klog_os::TaskSet;
 use klog_wire::UnknownTags;
 use klog_wire::describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 
@@ -122,7 +122,7 @@ pub async fn survey_as_active(
     settings: &ConnectionSettings,
     generation: Option<TopicId>,
 ) -> Vec<Surveyed> {
-    let mut asked = JoinSet::new();
+    let mut asked = TaskSet::default();
     for (at, address) in addresses.iter().cloned().enumerate() {
         let settings = settings.clone();
         asked.spawn(async move {

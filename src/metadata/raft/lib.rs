@@ -15,6 +15,8 @@
 //! Requests and responses have types of their own, because those of `wire` carry lists of topics,
 //! API versions, and one copy per API of what all responses share.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod connections;
 mod doubt;
 mod leader;

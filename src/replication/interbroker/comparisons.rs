@@ -8,7 +8,7 @@
 //! - once a replica has shown committed records, the wait for it has no end, unless the topic allows
 //!   unclean elections.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::apply::leader_data;
 use super::fetcher::fetch_version;
 use super::out_of_range::start_of_replica;
 use super::{ClusterContext, PeerError};
-use klog_base::{ErrorCode, LeaderEpoch, Offset, TopicId, group_by_topic, with_causes};
+use klog_base::{ErrorCode, HashMap, LeaderEpoch, Offset, TopicId, group_by_topic, with_causes};
 use klog_image::{allows_unclean, last_unclean_epoch};
 use klog_net::{ConnectionError, RequestConnection};
 use klog_partition::Partition;
@@ -63,7 +63,7 @@ pub(crate) async fn run<Changed: Future<Output = ()>>(
 ) {
     let elected = partitions.into_iter().filter_map(|partition| Elected::find(&context, partition));
     let (mut all, begun) = (Vec::from_iter(elected), Instant::now());
-    let mut peers: HashMap<i32, Peer> = HashMap::new();
+    let mut peers: HashMap<i32, Peer> = HashMap::default();
     while !all.is_empty() {
         let brokers: BTreeSet<i32> = all.iter().flat_map(|it| it.open.keys().copied()).collect();
         let mut has_progressed = false;

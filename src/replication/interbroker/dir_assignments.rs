@@ -2,14 +2,14 @@
 //! them itself: the controller leaves the choice to brokers with several directories. When a
 //! directory fails, the controller knows from this which replicas are lost.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
 
 use super::fetcher::TopicIdPartition;
-use klog_base::{TopicId, with_causes};
+use klog_base::{HashMap, TopicId, with_causes};
 use klog_image::{ClusterCommand, Command, ReplicaDir};
 use klog_partition::Storage;
 use klog_wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, request};
@@ -25,7 +25,7 @@ pub async fn report_dirs(
     broker_epoch: impl Fn() -> i64,
     mut chosen: mpsc::UnboundedReceiver<ReplicaDir>,
 ) {
-    let mut open: HashMap<TopicIdPartition, TopicId> = HashMap::new();
+    let mut open: HashMap<TopicIdPartition, TopicId> = HashMap::default();
     loop {
         if open.is_empty() {
             let next = chosen.recv().await;

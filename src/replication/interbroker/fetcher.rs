@@ -1,20 +1,19 @@
 //! Replicates partitions from one leader. Each fetch asks for all of them: the leader answers as soon
 //! as one has records.
 
-use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use super::apply::{Fetched, Outcome, apply_all};
 use super::fetch_session::{FetchSession, SessionChanges};
 use super::{ClusterContext, PeerError, out_of_range};
-use klog_base::{ErrorCode, Offset, TopicId, with_causes};
+use klog_base::{ErrorCode, HashMap, Offset, TopicId, with_causes};
 use klog_image::Image;
 use klog_net::{ConnectionSettings, Link, RequestConnection};
+use klog_os::TaskSet;
 use klog_os::event_loops::Seat;
 use klog_partition::Partition;
 use klog_replica::{FetchPosition, Role};
@@ -106,7 +105,7 @@ impl Fetcher {
             link,
             route: None,
             added,
-            followed: HashMap::new(),
+            followed: HashMap::default(),
             session: FetchSession::default(),
             touched: Touched::All,
             failures: 0,
@@ -118,7 +117,7 @@ impl Fetcher {
         let mut stays_until = Instant::now();
         loop {
             let now = Instant::now();
-            if now >= stays_until && seat.rebalance(now.into_std()).await {
+            if now >= stays_until && seat.rebalance(now).await {
                 self.link.close().await;
                 stays_until = now + STAYS_ON_LOOP;
             }
@@ -134,6 +133,7 @@ impl Fetcher {
                     }
                 };
                 tokio::select! {
+                    biased;
                     () = woken => {}
                     added = self.added.recv() => match added {
                         Some(partition) => self.add(partition),
@@ -360,7 +360,7 @@ impl Fetcher {
         if !outcomes.iter().any(|(_, outcome)| matches!(outcome, Outcome::Flush(_))) {
             return outcomes;
         }
-        let mut flushes = JoinSet::new();
+        let mut flushes = TaskSet::default();
         for (at, (key, outcome)) in outcomes.iter().enumerate() {
             if let (Outcome::Flush(up_to), Some(followed)) = (*outcome, self.followed.get(key)) {
                 let partition = followed.partition.clone();

@@ -1,14 +1,14 @@
 //! The tasks that replicate partitions: `num.replica.fetchers` for each leader.
 
-use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use super::ClusterContext;
 use super::fetcher::Fetcher;
+use klog_base::HashMap;
+use klog_os::sync::Mutex;
 use klog_partition::Partition;
 use klog_replica::Role;
 

@@ -2,7 +2,7 @@
 //! be relieved of them before a stop.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::watch;
 
@@ -10,7 +10,7 @@ use super::ClusterContext;
 use klog_base::{ErrorCode, TopicId, millis, with_causes};
 use klog_config::BrokerConfig;
 use klog_image::PROBE_MARK;
-use klog_os::Os;
+use klog_os::{Instant, Os};
 use klog_quorum::ControllerLink;
 use klog_wire::broker_heartbeat::BrokerHeartbeatRequest;
 
@@ -155,6 +155,7 @@ async fn run(
             context.disks_failed.cancel();
         }
         tokio::select! {
+            biased;
             () = tokio::time::sleep(pause) => {}
             changed = targets_now.changed(), if failure.is_none() => if changed.is_err() { return },
         }

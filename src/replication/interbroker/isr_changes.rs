@@ -1,6 +1,6 @@
 //! Asks the active controller for the changes of in-sync replicas that this broker's leaders want.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use super::ClusterContext;
 use super::fetcher::TopicIdPartition;
-use klog_base::{ErrorCode, TopicId, with_causes};
+use klog_base::{ErrorCode, HashMap, TopicId, with_causes};
 use klog_partition::WantedIsr;
 use klog_quorum::ControllerLink;
 use klog_replica::IsrAnswer;
@@ -28,7 +28,7 @@ pub(crate) async fn run(
     controller: ControllerLink,
     mut wanted: mpsc::UnboundedReceiver<WantedIsr>,
 ) {
-    let mut open: HashMap<TopicIdPartition, WantedIsr> = HashMap::new();
+    let mut open: HashMap<TopicIdPartition, WantedIsr> = HashMap::default();
     loop {
         if open.is_empty() {
             let next = wanted.recv().await;

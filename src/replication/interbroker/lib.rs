@@ -2,6 +2,8 @@
 //! follows leaders on other brokers, and asks for changes of in-sync replicas. A single node has none
 //! of this.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod apply;
 mod comparisons;
 mod cuts;
@@ -237,6 +239,7 @@ impl Cluster {
         self.heartbeats.aim_at(TargetState::ShutDown);
         let done = async {
             tokio::select! {
+                biased;
                 () = self.heartbeats.until(|state| state.should_shut_down) => true,
                 () = self.until_no_controller() => false,
             }

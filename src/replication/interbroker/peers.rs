@@ -1,13 +1,11 @@
 //! Connections to the other brokers of the cluster, over the inter-broker listener.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
-
-use klog_base::host_port;
+use klog_base::{HashMap, host_port};
 use klog_net::{ConnectionError, ConnectionSettings, Link, ListenerName, RequestConnection};
+use klog_os::sync::Mutex;
 use klog_quorum::MetadataStore;
 use klog_wire::Request;
 

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use parking_lot::Mutex;
-
 use klog_config::BrokerConfig;
 use klog_os::steady_ms;
+use klog_os::sync::Mutex;
 use klog_replica::ReplicationQuota;
 
 /// The quotas of a broker.

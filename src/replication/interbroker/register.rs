@@ -1,11 +1,12 @@
 //! Registers this broker with the controllers.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog_base::{ErrorCode, TopicId, millis, with_causes};
 use klog_config::BrokerConfig;
 use klog_image::records::nodes::BrokerEndpoint;
 use klog_image::{BROKER_FEATURES, Image, claimed_features};
+use klog_os::Instant;
 use klog_quorum::{ControllerLink, MetadataStore};
 use klog_wire::UnknownTags;
 use klog_wire::broker_registration::BrokerRegistrationRequest;

@@ -59,6 +59,7 @@ pub(crate) async fn run(
     let mut open: Vec<DamagedSegment> = Vec::new();
     loop {
         tokio::select! {
+            biased;
             next = damaged.recv() => match next {
                 Some(next) => open.push(next),
                 None => return,

@@ -2,19 +2,18 @@
 //! dirty ratio that no other cleaner works on. Together they read and write at most
 //! `log.cleaner.io.max.bytes.per.second`.
 
-use std::collections::HashSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-
-use parking_lot::Mutex;
+use std::time::Duration;
 
 use super::local::Partition;
 use super::retention;
 use super::storage::Storage;
-use klog_base::{TopicPartition, with_causes};
+use klog_base::{HashSet, TopicPartition, with_causes};
 use klog_log::{
     CleanError, CleanLimits, DirtyRange, KeyOffsets, Read, ReadError, Replacement, StorageError,
 };
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 
 /// The longest sleep of a cleaner that waits for its I/O rate; then it checks for a shutdown.
 const MAX_SLEEP: Duration = Duration::from_millis(100);
@@ -255,7 +254,7 @@ impl CleanerState {
             if left.is_zero() {
                 return;
             }
-            std::thread::sleep(left.min(MAX_SLEEP));
+            klog_os::thread::sleep(left.min(MAX_SLEEP));
         }
     }
 }

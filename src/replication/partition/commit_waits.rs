@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use klog_base::Offset;
+use klog_os::sync::Mutex;
 use klog_replica::AppendError;
 
 type Outcome = Result<(), AppendError>;

@@ -3,7 +3,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -22,7 +21,7 @@ pub struct DamagedSegment {
     /// The number of times that the segment was replaced before.
     pub version: u32,
     /// Tells the waiting read that the segment is repaired. Dropped if it cannot be.
-    pub repaired: SyncSender<()>,
+    pub repaired: mpsc::Sender<()>,
 }
 
 pub(crate) type DamagedSegments = mpsc::UnboundedSender<DamagedSegment>;
@@ -41,11 +40,11 @@ impl Partition {
         if is_replaced() {
             return true;
         }
-        let (repaired, done) = std::sync::mpsc::sync_channel(1);
+        let (repaired, mut done) = mpsc::channel(1);
         let damaged =
             DamagedSegment { partition: self.clone(), file: file.into(), version, repaired };
         let is_sent = self.damaged_segments().is_some_and(|to| to.send(damaged).is_ok());
-        if is_sent && done.recv_timeout(WAIT).is_ok() {
+        if is_sent && klog_os::thread::wait(WAIT, done.recv()) == Some(Some(())) {
             return true;
         }
         self.read_failed(error);

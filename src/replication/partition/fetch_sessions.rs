@@ -1,19 +1,19 @@
 //! Fetch sessions (KIP-227): the broker remembers which partitions a consumer reads, so that each
 //! fetch only names changes.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::fetch_plan::{
     FetchPlan, FetchPosition, PartitionKey, PlannedPartition, ReportedOffsets,
 };
 use super::parked_fetches::Waiter;
-use klog_base::ErrorCode;
-use klog_os::Os;
+use klog_base::{ErrorCode, HashMap, Protection};
+use klog_os::sync::Mutex;
+use klog_os::{Instant, Os};
 
 /// A partition of a session.
 #[derive(Debug)]
@@ -245,7 +245,7 @@ impl FetchSessions {
             created: request.now,
             used: request.now,
             members: BTreeMap::new(),
-            numbers: HashMap::new(),
+            numbers: HashMap::default(),
             next_number: 0,
             next_turn: 0,
             due: BTreeSet::new(),
@@ -327,7 +327,9 @@ impl Session {
         if let Some(number) = self.numbers.get(key) {
             if let Some(member) = self.members.get_mut(number) {
                 // A follower drops a response that a new epoch has overtaken, with its offsets.
-                if member.position.leader_epoch != position.leader_epoch {
+                if member.position.leader_epoch != position.leader_epoch
+                    && !Protection::SessionEpochs.is_off()
+                {
                     member.reported = None;
                 }
                 member.position = position;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 
 use klog_base::{Offset, TopicId};
 use klog_log::{Log, LogDir};
+use klog_os::sync::{Mutex, MutexGuard};
 use klog_replica::FutureReplica;
 
 /// The copy of a partition's log in another log directory.

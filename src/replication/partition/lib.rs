@@ -5,6 +5,8 @@
 //! log is locked before it. Only the two async locks of `tiering` are held during requests to the
 //! bucket. Work that may wait for the disk runs on the blocking pool.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod cleaner;
 pub mod close;
 mod commit_waits;

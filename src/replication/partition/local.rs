@@ -3,10 +3,8 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, Ordering};
-use std::time::Instant;
 
 use arc_swap::{ArcSwap, Guard};
-use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 
 use super::commit_waits::CommitWaits;
 use super::damaged_segment::DamagedSegments;
@@ -16,7 +14,9 @@ use super::parked_fetches::{ParkedFetches, Waiter, WakeOn};
 use super::tiering::Tier;
 use klog_base::{LeaderEpoch, Offset, Protection, TopicId, TopicPartition, with_causes};
 use klog_log::{self as log, FlushPoint, Log, LogDir, Read, ReadError, SegmentCheck, StorageError};
+use klog_os::Instant;
 use klog_os::event_loops::LoopMutex;
+use klog_os::sync::{MappedMutexGuard, Mutex, MutexGuard};
 use klog_replica::{AppendError, Assignment, Replica, Role, Transition};
 
 /// A partition with a replica on this broker.

@@ -1,12 +1,12 @@
 //! Requests that wait for an event in one of their partitions: fetches for records, and DeleteRecords
 //! for followers.
 
-use std::collections::HashSet;
 use std::future::poll_fn;
 use std::sync::{Arc, Weak};
 use std::task::{Poll, Waker};
 
-use parking_lot::Mutex;
+use klog_base::HashSet;
+use klog_os::sync::Mutex;
 
 /// A parked request, or a fetch session between its requests. Any of its partitions can wake it.
 #[derive(Debug, Default)]
@@ -54,7 +54,7 @@ impl ParkedFetches {
     pub fn add(&mut self, waiter: &Arc<Waiter>, index: usize) {
         if self.waiters.len() >= self.sweep_at {
             // A session may have dropped the partition and added it again: the last entry counts.
-            let mut seen = HashSet::new();
+            let mut seen = HashSet::default();
             self.waiters.reverse();
             self.waiters.retain(|(it, _)| it.strong_count() > 0 && seen.insert(it.as_ptr()));
             self.waiters.reverse();

@@ -48,9 +48,7 @@ impl Storage {
                 config.replica_lag_ms,
                 os.clone(),
             ),
-            check_permits: Semaphore::new(
-                std::thread::available_parallelism().map_or(1, usize::from),
-            ),
+            check_permits: Semaphore::new(klog_os::thread::processors()),
             move_limits: MoveLimits::new(config.log_dirs.len()),
             partitions,
             tiering,

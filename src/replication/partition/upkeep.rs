@@ -3,14 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
-
 use super::local::Partition;
 use super::storage::Storage;
 use super::{cleaner, retention, scrub};
 use klog_base::{Millis, millis, with_causes};
 use klog_config::TopicConfig;
 use klog_log::LogDir;
+use klog_os::sync::Mutex;
 
 /// Interval of looking for records that have waited for `flush.ms`.
 const FLUSH_TICK: Duration = Duration::from_millis(100);

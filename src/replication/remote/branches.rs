@@ -4,12 +4,10 @@
 //! cannot compare the records that it has given up to the bucket, so it remembers a [`Token`]. Each
 //! stray names the segment before it, and so the token leads back to all segments of its branch.
 
-use std::collections::HashSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::{Entry, Manifest, Pages, RemoteError};
-use klog_base::Offset;
+use klog_base::{HashSet, Offset};
 
 /// A segment with records that a later leader lacked.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -120,7 +118,7 @@ impl Manifest {
 
     /// Drops the old strays at the start of each branch, which then starts after them.
     pub(super) fn expire_strays(&mut self, is_old: impl Fn(&Entry) -> bool) {
-        let (mut kept, mut expired) = (HashSet::new(), HashSet::new());
+        let (mut kept, mut expired) = (HashSet::default(), HashSet::default());
         self.strays.retain(|Stray { segment, follows, .. }| {
             let stays = !is_old(segment) || follows.as_ref().is_some_and(|it| kept.contains(it));
             if stays { &mut kept } else { &mut expired }.insert(segment.name.clone());

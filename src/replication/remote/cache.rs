@@ -4,16 +4,17 @@
 //! An object that a reader is about to use is not evicted: with more readers than room, the others
 //! wait. Otherwise they would evict each other's objects before the first use.
 
-use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::{Pending, RemoteError};
+use klog_base::HashMap;
 use klog_base::Order as _;
+use klog_os::Instant;
+use klog_os::sync::Mutex;
 
 /// An object stays for this time after its last use.
 const IN_USE: Duration = Duration::from_secs(2);
@@ -102,7 +103,7 @@ pub(crate) struct Cache<V> {
 impl<V: Send + Sync + 'static> Cache<V> {
     /// Loads run on `runtime`.
     pub(crate) fn new(limit: u64, runtime: Handle) -> Cache<V> {
-        let slots = Arc::new(Mutex::new(Slots { by_key: HashMap::new(), bytes: 0 }));
+        let slots = Arc::new(Mutex::new(Slots { by_key: HashMap::default(), bytes: 0 }));
         Cache { slots, limit, runtime }
     }
 
@@ -121,7 +122,10 @@ impl<V: Send + Sync + 'static> Cache<V> {
             match self.begin(key, bytes, Progress::Reached, &load) {
                 Some(value) => break value,
                 None => drop(
-                    self.runtime.spawn(async { tokio::time::sleep(WAIT_FOR_ROOM).await }).await,
+                    klog_os::spawn_on(&self.runtime, async {
+                        tokio::time::sleep(WAIT_FOR_ROOM).await
+                    })
+                    .await,
                 ),
             }
         };
@@ -175,7 +179,7 @@ impl<V: Send + Sync + 'static> Cache<V> {
         slots.by_key.insert(key.to_owned(), slot);
         drop(slots);
         let (slots, key, load) = (self.slots.clone(), key.to_owned(), load());
-        self.runtime.spawn(async move {
+        klog_os::spawn_on(&self.runtime, async move {
             let outcome = load.await.map(Arc::new);
             if let Some(slot) = slots.lock().by_key.get_mut(&key) {
                 slot.used_at = Instant::now();

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
 use super::segment::batches;
@@ -16,6 +15,7 @@ use super::{BlockInfo, Entry, RemoteError, RemoteFolder, SegmentIndex};
 use klog_base::Millis;
 use klog_log::file_name;
 use klog_log::file_names::LOG_SUFFIX;
+use klog_os::sync::Mutex;
 use klog_os::{
     self as os, Disk, DiskFile, FileSystem, FolderLock, LockError, Map, OpenMode, Space,
 };

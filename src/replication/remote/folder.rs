@@ -2,19 +2,19 @@
 //!
 //! A document has two lines of JSON: its content, and the format with the content's checksum.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::RemoteError;
 use super::store::{self, Condition, Listing, Pending, Store, Version};
+use klog_base::HashMap;
 use klog_base::Order as _;
 use klog_config::{BucketUrl, RemoteConfig};
 use klog_dial::Dialer;
+use klog_os::sync::Mutex;
 
 const FORMAT: u32 = 1;
 /// klog's folders are not nested deeper.
@@ -75,7 +75,7 @@ impl RemoteFolder {
         config: RemoteConfig,
         dialer: Dialer,
     ) -> RemoteFolder {
-        let open = Mutex::new(HashMap::from([(url.root(), store.clone())]));
+        let open = Mutex::new(HashMap::from_iter([(url.root(), store.clone())]));
         RemoteFolder { url: url.clone(), store, stores: Arc::new(Stores { config, dialer, open }) }
     }
 

@@ -18,6 +18,8 @@
 //! manifest only by conditional writes, which fence earlier leaders. It needs no runtime, so the
 //! simulation drives the same code. A [`Reader`] serves consumers from a bounded cache.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod archive;
 mod branches;
 pub mod bucket_id;
@@ -49,5 +51,5 @@ pub use reader::{Reader, RemoteBatches, View};
 pub use rebuild::Rebuild;
 pub use recall::{Recall, RecallError};
 pub use segment::{BLOCK_BYTES, BlockInfo, SegmentIndex, write_segment};
-pub use store::{Condition, Listing, Object, Pending, Store, Version};
+pub use store::{Condition, Listing, Object, Pending, Store, Version, simulate_store};
 pub use verify::verify_segment;

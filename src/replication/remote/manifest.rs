@@ -3,7 +3,6 @@
 //! Older segments are listed in pages, so that neither a commit nor a broker's memory grows with
 //! each of them.
 
-use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::segment::INDEX;
 use super::{RemoteError, RemoteFolder, Stray, Version};
-use klog_base::{LeaderEpoch, Offset};
+use klog_base::{HashMap, LeaderEpoch, Offset};
 use klog_config::BucketUrl;
 
 pub(super) const MANIFEST: &str = "partition.json";
@@ -212,7 +211,7 @@ impl Manifest {
         &self,
         folder: &RemoteFolder,
     ) -> Result<Vec<Range<i64>>, RemoteError> {
-        let (mut pages, mut listed) = (Pages::new(folder), HashMap::new());
+        let (mut pages, mut listed) = (Pages::new(folder), HashMap::default());
         let mut missing: Vec<Range<i64>> = Vec::new();
         for entry in &self.entries {
             let (segments, is_damaged) = match pages.segments(entry, self.start).await {

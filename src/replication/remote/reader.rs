@@ -119,7 +119,10 @@ impl Reader {
             Some(Progress::Reached) => None,
         };
         if let Some(count) = ahead {
-            self.runtime.spawn(self.clone().read_ahead(view.clone(), block_end, count));
+            klog_os::spawn_on(
+                &self.runtime,
+                self.clone().read_ahead(view.clone(), block_end, count),
+            );
         }
         let block = self.block(&segment, &info).await?;
         let (mut taken, mut last) = (None::<std::ops::Range<usize>>, from - 1);
@@ -235,7 +238,7 @@ impl Reader {
                 let blocks = if entry.base < from {
                     prefetch.await?
                 } else {
-                    self.runtime.spawn(prefetch);
+                    klog_os::spawn_on(&self.runtime, prefetch);
                     entry.bytes.div_ceil(BLOCK_BYTES as u64) as usize
                 };
                 left = left.saturating_sub(blocks.max(1));

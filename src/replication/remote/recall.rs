@@ -61,7 +61,7 @@ impl Recall {
             return Err(RecallError::Torn);
         }
         let (offsets, epochs) = ((log.start(), log.end()), log.epochs().to_vec());
-        let shared = parking_lot::Mutex::new(&mut log);
+        let shared = klog_os::sync::Mutex::new(&mut log);
         let crc_at = |at| shared.lock().read(|log| log.crc_at(at)).map_err(RemoteError::local);
         let common = Pages::new(&folder).common_end(&manifest, offsets, &epochs, crc_at).await?;
         // A follower's last records may not be committed, so only the seam counts.

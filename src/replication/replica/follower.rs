@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::{Replica, Role};
-use klog_base::{LeaderEpoch, Millis, Offset};
+use klog_base::{LeaderEpoch, Millis, Offset, Protection};
 use klog_log::{AppendError, StorageError};
 
 /// The fields of a follower's fetch for one partition.
@@ -64,7 +64,11 @@ impl Replica {
             last_epoch: log.latest_epoch(),
             // DeleteRecords waits for this start. A replica that knows none of the bucket reads the
             // manifest before it leads.
-            log_start: if log.bucket_start().is_some() { log.first_offset() } else { log.start() },
+            log_start: if log.bucket_start().is_some() && !Protection::TieredTrims.is_off() {
+                log.first_offset()
+            } else {
+                log.start()
+            },
         })
     }
 

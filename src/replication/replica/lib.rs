@@ -6,6 +6,8 @@
 //! same code. The controller decides who leads ([`Assignment`]) and confirms each change of the
 //! in-sync replicas ([`IsrChange`]).
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod append;
 mod assignment;
 mod comparison;

@@ -16,7 +16,7 @@ mod token_issuer;
 mod token_logins;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -33,7 +33,7 @@ use klog_auth::{
 };
 use klog_base::{Cursor, ErrorCode};
 use klog_kerberos::Acceptance;
-use klog_os::Chunk;
+use klog_os::{Chunk, Instant};
 use klog_wire::api_versions::ApiVersionsRequest;
 use klog_wire::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use klog_wire::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};

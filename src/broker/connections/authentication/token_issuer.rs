@@ -3,10 +3,9 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
 use klog_auth::{IssuerKeys, IssuerKeysFault, JaasLogin, TokenFault, TokenOwner, TokenRules};
@@ -14,6 +13,8 @@ use klog_base::Millis;
 use klog_config::SecurityConfig;
 use klog_net::{OAuthUrl, Tls};
 use klog_oauth::{KeysError, read_keys, tls_of_issuer};
+use klog_os::Instant;
+use klog_os::sync::Mutex as SyncMutex;
 
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const ISSUER: &str = "sasl.oauthbearer.expected.issuer";

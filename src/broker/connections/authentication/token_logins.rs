@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use klog_auth::{
     DelegationOwner, Principal, SaslMechanism, ScramCredential, token_credential, token_hmac,
 };
 use klog_base::{Millis, Secret, millis};
 use klog_image::{Image, is_token_expired};
+use klog_os::sync::Mutex;
 
 /// With fewer credentials, none is removed.
 const MIN_KEPT: usize = 1000;

@@ -1,18 +1,16 @@
 //! Limits how fast clients open connections (KIP-612). The handshake is the most expensive thing that a
 //! client can ask for before it has logged in.
 
-use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
-
 use super::{ClientQuotas, SWEEP_AT};
-use klog_base::millis;
+use klog_base::{HashMap, millis};
 use klog_config::BrokerConfig;
 use klog_net::ListenerName;
 use klog_os::steady_ms;
+use klog_os::sync::Mutex;
 use klog_quota::{QuotaKey, SampledRate, Windows};
 
 /// The decision about a new connection.

@@ -9,14 +9,12 @@ mod forwarded;
 mod request;
 mod throttle;
 
-use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 use bytestring::ByteString;
-use parking_lot::Mutex;
 use tokio::sync::watch;
 
 pub(crate) use self::connections::{Admission, ConnectionRates};
@@ -24,10 +22,11 @@ pub use self::request::RequestQuota;
 pub(crate) use self::throttle::Throttle;
 pub use self::throttle::time_polls;
 
-use klog_base::Counter;
+use klog_base::{Counter, HashMap};
 use klog_config::BrokerConfig;
 use klog_image::Image;
 use klog_os::steady_ms;
+use klog_os::sync::Mutex;
 use klog_quota::{QuotaKey, QuotaLimits, SampledRate, TokenBucket, Windows};
 
 /// With this many clients, those that have used nothing lately are forgotten.
@@ -88,7 +87,7 @@ impl ClientQuotas {
             limits: ArcSwap::default(),
             changes: watch::channel(0).0,
             seen: Mutex::default(),
-            used: Mutex::new(UsedByClients { by_client: HashMap::new(), sweep_at: SWEEP_AT }),
+            used: Mutex::new(UsedByClients { by_client: HashMap::default(), sweep_at: SWEEP_AT }),
             windows: Windows::new(quotas.windows, quotas.window_seconds),
             mutation_windows: Windows::new(
                 quotas.controller_windows,

@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::{ClientQuotas, Throttle, Used};
 use crate::reply::Reply;
 use klog_auth::Principal;
 use klog_os::steady_ms;
+use klog_os::sync::Mutex;
 use klog_quota::{QuotaKey, Windows};
 use klog_wire::add_partitions_to_txn::AddPartitionsToTxnRequest;
 use klog_wire::produce::ProduceRequest;

@@ -4,15 +4,15 @@ use std::future::{Future, poll_fn};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::ClientQuotas;
 use super::request::ClientLimits;
 use klog_base::millis;
-use klog_os::steady_ms;
+use klog_os::sync::Mutex;
+use klog_os::{Instant, steady_ms};
 
 /// A connection of a broker with quotas.
 #[derive(Debug, Default)]
@@ -47,6 +47,7 @@ impl Throttle {
                 return;
             }
             tokio::select! {
+                biased;
                 () = tokio::time::sleep(millis(left_ms)) => {}
                 _ = changes.changed() => {}
             }

@@ -8,7 +8,6 @@ mod audit;
 mod operations;
 mod right;
 
-use std::collections::HashSet;
 use std::hash::Hash;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,7 +19,7 @@ use self::audit::{Question, Reason};
 use super::dispatch::{Call, Handler};
 use super::node::Node;
 use klog_auth::{CLUSTER_NAME, Client, Permission, Principal, ResourceType, Verdict};
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashSet, TopicId};
 use klog_config::BrokerConfig;
 use klog_connections::{Origin, Reply};
 use klog_image::Image;
@@ -292,7 +291,7 @@ pub fn take_refused<T>(
 
 /// The number of items that equal an earlier one.
 pub fn count_repetitions<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> usize {
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     keys.into_iter().filter_map(|key| seen.replace(key)).count()
 }
 
@@ -303,12 +302,12 @@ pub fn unless_repeated(is_repeated: bool, code: ErrorCode) -> ErrorCode {
 
 /// The items that occur more than once.
 pub fn repeated<K: Eq + Hash>(keys: impl IntoIterator<Item = K>) -> HashSet<K> {
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     keys.into_iter().filter_map(|key| seen.replace(key)).collect()
 }
 
 /// A repeated topic has one result.
 pub fn keep_first<T, K: Eq + Hash>(refused: &mut Vec<(T, i16)>, key: impl Fn(&T) -> K) {
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     refused.retain(|(topic, _)| seen.insert(key(topic)));
 }

@@ -18,7 +18,6 @@ mod preferred_replica;
 mod prepare;
 mod read;
 
-use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
@@ -37,7 +36,7 @@ use self::prepare::Preparation;
 use self::read::{NotRead, PartitionRead, find, read};
 use crate::Node;
 use crate::dispatch::{self, Call, Handler};
-use klog_base::{ErrorCode, TopicId, millis};
+use klog_base::{ErrorCode, HashMap, TopicId, millis};
 use klog_connections::{Dispatched, Origin, Refusal, Reply, RequestQuota};
 use klog_net::ListenerName;
 use klog_os::steady_ms;
@@ -148,7 +147,7 @@ fn handle(call: Call<FetchRequest>) -> Reply<FetchResponse> {
         is_loaded: false,
         quota,
     };
-    let mut plan = match plan(&node, version, &request, now.into_std()) {
+    let mut plan = match plan(&node, version, &request, now) {
         Ok(plan) => plan,
         Err(code) => {
             return Reply::ready(FetchResponse::failed(code));
@@ -202,7 +201,7 @@ fn plan(
     node: &Node,
     version: i16,
     request: &FetchRequest,
-    now: std::time::Instant,
+    now: klog_os::Instant,
 ) -> Result<FetchPlan, ErrorCode> {
     let key = |topic: &bytestring::ByteString, id: TopicId, partition: i32| {
         if version >= 13 {
@@ -226,7 +225,8 @@ fn plan(
     }
     if positions.len() > 1 {
         // A partition that is named twice is fetched once, with the last values.
-        let mut indexes: HashMap<PartitionKey, usize> = HashMap::with_capacity(positions.len());
+        let mut indexes: HashMap<PartitionKey, usize> =
+            HashMap::with_capacity_and_hasher(positions.len(), Default::default());
         let mut distinct: Vec<(PartitionKey, FetchPosition)> = Vec::with_capacity(positions.len());
         for (key, position) in positions {
             match indexes.entry(key.clone()) {

@@ -18,7 +18,7 @@ mod validation;
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use bytestring::ByteString;
@@ -40,6 +40,7 @@ use klog_coordinator::{
 };
 use klog_log::{Verification, VerificationGuard};
 use klog_net::ListenerName;
+use klog_os::Instant;
 use klog_partition::{Appended, Partition, TopicLogs, Unacknowledged};
 use klog_record::{Batch, Checked, Codec};
 use klog_txn::{ProducerIdAndEpoch, TxnVersion};

@@ -5,11 +5,9 @@
 //!   to a transaction (KIP-890)
 //! - v5: TRANSACTION_ABORTABLE
 
-use std::collections::HashSet;
-
 use crate::authorization::{Access, Checked, Guarded};
 use crate::table::{ADD_AS_BROKER, ADD_TO_TRANSACTION, ADD_TOPIC};
-use klog_base::{ErrorCode, PartitionIndex, TopicName, TopicPartition};
+use klog_base::{ErrorCode, HashSet, PartitionIndex, TopicName, TopicPartition};
 use klog_connections::Reply;
 use klog_coordinator::{Durable, InTransaction, until_durable};
 use klog_dispatch::{Call, Node};

@@ -1,12 +1,10 @@
 //! AlterShareGroupOffsets (key 91), v0. Sets the start offsets of a group without members, which forgets
 //! what it has delivered in these partitions. Creates a missing group.
 
-use std::collections::HashMap;
-
 use super::common::share_groups::{check_group, initialize, message, to_its_end};
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::table::{ALTER_SHARE_OFFSET, ALTER_SHARE_OFFSETS};
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashMap, TopicId};
 use klog_connections::Reply;
 use klog_coordinator::existing_partition;
 use klog_dispatch::Call;

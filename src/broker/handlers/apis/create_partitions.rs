@@ -2,7 +2,6 @@
 //! Lowering it is error 37, and naming a topic twice error 42. A client beyond its
 //! `controller_mutation_rate` gets error 89 for a topic; before v3, it pauses afterwards.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::common::api_error::{ApiError, error_fields};
@@ -11,7 +10,7 @@ use crate::authorization::{
     Access, Checked, Guarded, keep_first, repeated, take_refused, unless_repeated,
 };
 use crate::table::CREATE_PARTITIONS;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashSet, TopicId};
 use klog_connections::Reply;
 use klog_dispatch::{Call, Node};
 use klog_image::{Command, MorePartitions, Refused};
@@ -28,7 +27,7 @@ pub fn handle(call: Call<CreatePartitionsRequest>) -> Reply<CreatePartitionsResp
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
     Reply::later(async move {
         let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
-        let mut seen = HashSet::new();
+        let mut seen = HashSet::default();
         let (repeated, once): (Vec<_>, Vec<_>) = request
             .topics
             .into_iter()

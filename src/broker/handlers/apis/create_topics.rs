@@ -4,7 +4,7 @@
 //! v5: the new topics' configs; v7: their ids. A client beyond its `controller_mutation_rate` gets
 //! error 89 for a topic; before v6, it pauses afterwards.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::common::api_error::{ApiError, error_fields};
@@ -15,7 +15,7 @@ use crate::authorization::{
 };
 use crate::table::{CREATE_ANY_TOPIC, CREATE_TOPIC, RESTORE_TOPIC, SEE_NEW_CONFIGS};
 use klog_auth::CLUSTER_NAME;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashSet, TopicId};
 use klog_config::{RESTORE_FROM, TopicConfig};
 use klog_connections::Reply;
 use klog_dispatch::{Call, Node};
@@ -57,7 +57,7 @@ pub fn may_create(access: &Access, name: &str) -> bool {
 async fn respond(call: Call<CreateTopicsRequest>) -> CreateTopicsResponse {
     let Call { node, origin, request, version, quota, .. } = call;
     let quota = MutationQuota::new(quota.filter(|_| !request.validate_only), version, STRICT_FROM);
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     let duplicates = repeated(request.topics.iter().map(|topic| topic.name.clone()));
     let total = check_partition_total(&request.topics, node.config.num_partitions);
     let before = node.image();

@@ -170,6 +170,7 @@ async fn wait_for_followers(
             return;
         }
         tokio::select! {
+            biased;
             indexes = waiter.woken() => woken = indexes,
             Ok(()) = metadata.changed() => {}
             () = tokio::time::sleep_until(deadline) => {}

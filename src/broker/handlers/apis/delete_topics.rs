@@ -3,7 +3,6 @@
 //! unknown id is error 100. A client beyond its `controller_mutation_rate` gets error 89 for a topic;
 //! before v5, it pauses afterwards.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::common::api_error::{ApiError, error_fields};
@@ -13,7 +12,7 @@ use crate::authorization::{
 };
 use crate::table::{DELETE_ANY_TOPIC, DELETE_TOPIC, SEE_DELETED_TOPIC};
 use klog_auth::CLUSTER_NAME;
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashSet, TopicId};
 use klog_connections::Reply;
 use klog_dispatch::{Call, Node};
 use klog_image::{Command, Image, Refused, Topic, TrashTime};
@@ -36,7 +35,7 @@ pub fn handle(call: Call<DeleteTopicsRequest>) -> Reply<DeleteTopicsResponse> {
     Reply::later(async move {
         let mut wanted = take_topics(&mut request);
         let key = |topic: &DeleteTopicState| (topic.name.clone(), topic.topic_id);
-        let (twice, mut seen) = (repeated(wanted.iter().map(key)), HashSet::new());
+        let (twice, mut seen) = (repeated(wanted.iter().map(key)), HashSet::default());
         wanted.retain(|topic| seen.insert(key(topic)));
         let image = node.image();
         let find = |topic: &DeleteTopicState| match node.config.delete_topics {

@@ -1,13 +1,12 @@
 //! DescribeShareGroupOffsets (key 90), v0 and v1. A partition without a state has the start offset −1.
 //! v1: the lag, which counts the records that are not finished (KIP-1226).
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::common::share_groups::{check_group, message};
 use crate::authorization::{Access, Checked, Guarded, count_repetitions, take_refused};
 use crate::table::{DESCRIBE_SHARE_OFFSET, DESCRIBE_SHARE_OFFSETS};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 use klog_connections::Reply;
 use klog_dispatch::{Call, Node};
 use klog_group::ConsumerGroupError;

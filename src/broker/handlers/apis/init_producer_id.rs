@@ -25,6 +25,7 @@ pub fn handle(call: Call<InitProducerIdRequest>) -> Reply<InitProducerIdResponse
     Reply::later(async move {
         if !wait.is_zero() {
             tokio::select! {
+                biased;
                 () = tokio::time::sleep(wait) => {}
                 () = node.tasks.stopping() => return failed(ErrorCode::CoordinatorNotAvailable),
             }

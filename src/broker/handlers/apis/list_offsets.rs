@@ -3,13 +3,12 @@
 //! earliest not yet tiered. In a tiered topic, -2 and searches include the bucket; if it fails, the
 //! partition gets KAFKA_STORAGE_ERROR. v4: leader epochs.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::authorization::{Access, Checked, Guarded, repeated, take_refused};
 use crate::table::LIST_OFFSETS;
-use klog_base::{ErrorCode, LeaderEpoch, Millis, Offset, TopicPartition, millis};
+use klog_base::{ErrorCode, HashMap, HashSet, LeaderEpoch, Millis, Offset, TopicPartition, millis};
 use klog_connections::Reply;
 use klog_dispatch::{Call, Node, blocking_or_panic, partition_lookup};
 use klog_log::{Log, ReadError};
@@ -161,11 +160,11 @@ fn look_up(node: &Node, version: i16, request: ListOffsetsRequest) -> ListOffset
         topic.partitions.iter().map(|partition| (topic.name.clone(), partition.partition_index))
     });
     let duplicates =
-        if places.clone().nth(1).is_some() { repeated(places) } else { HashSet::new() };
+        if places.clone().nth(1).is_some() { repeated(places) } else { HashSet::default() };
     let asked = request.topics.into_iter().filter(|topic| !topic.partitions.is_empty());
     let topics = asked.map(|mut topic| {
         if !duplicates.is_empty() {
-            let mut seen = HashSet::new();
+            let mut seen = HashSet::default();
             topic.partitions.retain(|partition| seen.insert(partition.partition_index));
         }
         let logs = node.partitions.topic(&topic.name);

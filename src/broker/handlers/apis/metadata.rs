@@ -6,7 +6,6 @@
 //! - v12: topics by id
 //! - v13: a top-level error
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use bytestring::ByteString;
@@ -17,7 +16,7 @@ use crate::authorization::{
 };
 use crate::table::{AUTO_CREATE, AUTO_CREATE_ANY, SEE_TOPIC};
 use klog_auth::{CLUSTER_NAME, ResourceType};
-use klog_base::{ErrorCode, TopicName, with_causes};
+use klog_base::{ErrorCode, HashMap, HashSet, TopicName, with_causes};
 use klog_connections::Reply;
 use klog_connections::endpoints::endpoint;
 use klog_dispatch::{Call, Node};
@@ -49,7 +48,7 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
         return Reply::ready(refused);
     }
     if let Some(topics) = request.topics.as_mut().filter(|topics| topics.len() > 1) {
-        let mut seen = HashSet::with_capacity(topics.len());
+        let mut seen = HashSet::with_capacity_and_hasher(topics.len(), Default::default());
         topics.retain(|topic| seen.insert((topic.topic_id, topic.name.clone())));
     }
     let operations = request.include_topic_authorized_operations;
@@ -58,12 +57,12 @@ pub fn handle(call: Call<MetadataRequest>) -> Reply<MetadataResponse> {
     let image = checked_image.unwrap_or_else(|| node.image());
     let topics_to_create = topics_to_create(&node, &image, version, &request);
     if topics_to_create.is_empty() {
-        return Reply::ready(respond(&node, &options, &request, &HashMap::new()));
+        return Reply::ready(respond(&node, &options, &request, &HashMap::default()));
     }
     Reply::later(async move {
         let quota = MutationQuota::new(quota, version, 0);
         let partitions = usize::try_from(node.config.num_partitions).unwrap_or(1);
-        let mut failures = HashMap::new();
+        let mut failures = HashMap::default();
         // The client asks again for the topics that are still unknown.
         for name in topics_to_create.into_iter().take(MAX_CREATED) {
             if quota.charge(partitions).is_err() {

@@ -140,6 +140,7 @@ async fn fetch(
             continue;
         };
         todo = tokio::select! {
+            biased;
             mut woken = waiter.woken() => {
                 woken.order();
                 woken.dedup();

@@ -149,7 +149,7 @@ async fn reach<'a>(
 /// The id of the node that has used a directory, and the other controllers in its metadata. `None` if it
 /// knows none: it must not take itself for the cluster that it is to join.
 fn known_controllers(home: &Path) -> Option<(i32, Vec<String>)> {
-    let stopped = Survivor::open(&Os::real(), home).ok()?;
+    let stopped = Survivor::open(&Os::current(), home).ok()?;
     let others = stopped.others.iter().filter_map(|(_, addresses)| addresses.first().cloned());
     Some((stopped.node(), Vec::from_iter(others))).filter(|(_, others)| !others.is_empty())
 }
@@ -172,7 +172,7 @@ fn is_silent(error: &JoinError) -> bool {
 
 /// The ids of the node that has used a data directory.
 pub fn properties_in(data: &Path) -> Option<MetaProperties> {
-    match read_meta_properties(&*Os::real().disk, data) {
+    match read_meta_properties(&*Os::current().disk, data) {
         Ok(MetaPropertiesFile::Read(found) | MetaPropertiesFile::ZooKeeper(found)) => Some(found),
         _ => None,
     }

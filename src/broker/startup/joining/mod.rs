@@ -7,6 +7,7 @@
 mod addresses;
 mod error;
 mod join;
+#[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "starts real processes")]
 pub mod local;
 mod peers;
 

@@ -1,16 +1,17 @@
 //! The lag of groups, in records and in time. The time needs a look into the log for each
 //! partition with lag whose group has moved since the last scrape, up to a limit.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytestring::ByteString;
 
-use klog_base::{Millis, Offset, TopicId, TopicPartition};
+use klog_base::{HashMap, Millis, Offset, TopicId, TopicPartition};
 use klog_config::ShareReset;
 use klog_dispatch::Node;
 use klog_image::share_group_config;
+use klog_os::Instant;
 use klog_partition::{Partition, Slot, TopicLogs};
 
 /// The most log lookups per scrape.
@@ -72,7 +73,7 @@ pub(crate) fn collect(node: &Node, cache: &mut LagCache) -> GroupStats {
         remaining: MAX_LOOKUPS,
         deadline: Instant::now() + MAX_LOOKUP_TIME,
         cached: std::mem::take(&mut cache.times),
-        used: BatchTimes::new(),
+        used: BatchTimes::default(),
     };
     let mut groups = node.groups.all();
     let begin = cache.begin.checked_rem(groups.len()).unwrap_or(0);

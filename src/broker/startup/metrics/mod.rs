@@ -23,7 +23,6 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
-use parking_lot::Mutex;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, prometheus_text, text};
 use prometheus_client::registry::Registry;
@@ -45,6 +44,7 @@ use klog_dispatch::Node;
 use klog_http_server::{Page, PageRequest, PageSource, Server, TlsConfigs};
 use klog_net::{BindError, bind_host};
 use klog_os::Os;
+use klog_os::sync::Mutex;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -113,7 +113,7 @@ impl Metrics {
         });
         let stop = CancellationToken::new();
         let scheme = if pages.has_tls { "https" } else { "http" };
-        let task = tokio::spawn(server.run(pages.clone(), tls, stop.clone()));
+        let task = klog_os::spawn(server.run(pages.clone(), tls, stop.clone()));
         tracing::info!(
             "serving metrics on {scheme}://{address}/metrics and health on {scheme}://{address}/healthz"
         );

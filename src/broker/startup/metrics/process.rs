@@ -10,8 +10,11 @@ use rustix::time::{ClockId, clock_gettime};
 
 use super::writer::MetricsWriter;
 
-/// Writes the metrics.
+/// Writes the metrics. A simulated process has none.
 pub(crate) fn write(writer: &mut MetricsWriter<'_>, started_ms: i64) -> Result {
+    if klog_os::host::simulated().is_some() {
+        return Ok(());
+    }
     let cpu = clock_gettime(ClockId::ProcessCPUTime);
     writer.counter(
         "process_cpu_seconds",

@@ -1,7 +1,8 @@
 //! Limits the number of metric rows, so that pages stay small with any number of topics and groups.
 
-use std::collections::HashSet;
 use std::hash::Hash;
+
+use klog_base::HashSet;
 
 /// The label of the row that sums up all other keys. No topic can have this name.
 pub(crate) const OTHERS: &str = "(other)";
@@ -17,7 +18,7 @@ pub(crate) struct RowLimit<K> {
 impl<K: Clone + Eq + Hash + Ord> RowLimit<K> {
     /// Allows `max` rows.
     pub(crate) fn new(max: usize) -> RowLimit<K> {
-        RowLimit { max, keys: HashSet::new() }
+        RowLimit { max, keys: HashSet::default() }
     }
 
     /// Updates the rows for the `existing` keys, each with its weight. Free rows go to the heaviest
@@ -26,7 +27,7 @@ impl<K: Clone + Eq + Hash + Ord> RowLimit<K> {
     where
         K: 'a,
     {
-        let mut kept = HashSet::with_capacity(self.keys.len());
+        let mut kept = HashSet::with_capacity_and_hasher(self.keys.len(), Default::default());
         let mut new = Vec::new();
         for (key, weight) in existing {
             match self.keys.take(key) {

@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
 use klog_base::Secret;
 use klog_config::{BrokerConfig, MetricsSecurity};
+use klog_os::sync::Mutex;
 
 /// A longer file holds something else.
 const MAX_BYTES: u64 = 16 << 10;

@@ -2,12 +2,10 @@
 //! checked against the accounts of PLAIN and SCRAM, and a bearer token against the OAuth issuer.
 //! Without SASL, the client's certificate decides.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 use tokio::sync::Semaphore;
@@ -16,11 +14,12 @@ use klog_auth::{
     Accounts as _, LoginRefused, Principal, SaslMechanism, SaslServer, ScramCredential, TokenFault,
     scram_salted_password,
 };
-use klog_base::Secret;
+use klog_base::{HashSet, Secret};
 use klog_connections::BrokerAccounts;
 use klog_dispatch::Node;
 use klog_http_server::ApiRequest;
 use klog_net::{ListenerName, ListenerTls};
+use klog_os::sync::Mutex;
 use klog_registry::api::ApiError;
 
 const MAX_VERIFIED: usize = 10_000;

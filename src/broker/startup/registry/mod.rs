@@ -7,7 +7,7 @@ mod store;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustls::ServerConfig;
 
@@ -20,6 +20,7 @@ use klog_dispatch::{Access, Node, Right};
 use klog_handlers::apis::create_topics::may_create;
 use klog_http_server::{Api, ApiRequest, BodyError, Page, Server};
 use klog_net::{ConnectionPermit, bind_host};
+use klog_os::Instant;
 use klog_registry::api::{ApiError, Body, Request, Resource, Rights};
 use klog_registry::{MAX_RECORD_BYTES, Registry};
 

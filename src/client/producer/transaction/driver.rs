@@ -46,11 +46,13 @@ pub(super) async fn run(
         transaction.notify_waiters(&producer);
         let Some(step) = step else {
             tokio::select! {
+                biased;
                 () = transaction.wakeup.notified() => continue,
                 () = stop.cancelled() => return,
             }
         };
         let result = tokio::select! {
+            biased;
             result = ask(&producer, &transaction, &mut coordinators, &step) => result,
             () = stop.cancelled() => return,
         };
@@ -72,6 +74,7 @@ pub(super) async fn run(
         };
         failures += 1;
         tokio::select! {
+            biased;
             () = tokio::time::sleep(pause) => {}
             () = stop.cancelled() => return,
         }

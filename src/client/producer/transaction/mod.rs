@@ -15,7 +15,6 @@ mod requests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -33,6 +32,7 @@ use super::window::Window;
 use super::{Delivery, Producer, ProducerShared, Totals, produce_request};
 use klog_base::{ErrorCode, TopicPartition};
 use klog_net::RequestConnection;
+use klog_os::sync::{Mutex, RwLock, RwLockReadGuard};
 use klog_wire::produce::ProduceRequest;
 
 /// The group membership for which a transaction commits offsets. The coordinator refuses them once
@@ -111,7 +111,7 @@ impl TransactionalProducer {
         });
         let producer = Producer::within(client, config, Some(transaction.clone()));
         let stop = producer.stop.clone();
-        tokio::spawn(driver::run(producer.shared.clone(), transaction.clone(), stop));
+        klog_os::spawn(driver::run(producer.shared.clone(), transaction.clone(), stop));
         let taken =
             TransactionalProducer { producer: Some(producer), transaction, abandoned: false };
         taken.wait("initializing the transactional id", TransactionManager::is_settled).await?;
@@ -264,7 +264,7 @@ impl Drop for TransactionalProducer {
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         let transaction = self.transaction.clone();
         let left = TransactionalProducer { producer: Some(producer), transaction, abandoned: true };
-        runtime.spawn(async move {
+        klog_os::spawn_on(&runtime, async move {
             if let Err(cause) = left.abort().await {
                 tracing::debug!(%cause, "the coordinator will abort a dropped producer's transaction");
             }

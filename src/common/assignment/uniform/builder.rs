@@ -2,7 +2,9 @@
 //! numbers.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+
+use klog_base::HashMap;
 
 #[derive(Debug)]
 pub(super) struct AssignmentInput {
@@ -20,7 +22,7 @@ impl AssignmentInput {
         topics: impl Iterator<Item = (Vec<usize>, usize)>,
         previous_owner: Vec<Option<usize>>,
     ) -> AssignmentInput {
-        let mut classes: HashMap<Vec<usize>, usize> = HashMap::new();
+        let mut classes: HashMap<Vec<usize>, usize> = HashMap::default();
         let mut class_of = Vec::with_capacity(previous_owner.len());
         for (subscribers, count) in topics {
             let next = classes.len();

@@ -16,10 +16,12 @@ mod reduce_moves;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 
 use builder::{AssignmentBuilder, AssignmentInput};
+
+use klog_base::HashMap;
 
 /// A member that takes part in the assignment.
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +64,7 @@ fn number_partitions<'a, T: Ord + Hash>(
     counts: &'a BTreeMap<T, i32>,
 ) -> (AssignmentInput, Vec<(&'a T, usize)>) {
     let mut topics = Vec::new();
-    let mut numbers = HashMap::new();
+    let mut numbers = HashMap::default();
     let mut total = 0;
     for (topic, count) in counts.iter().filter(|(_, count)| **count > 0) {
         numbers.insert(topic, (topics.len(), *count));

@@ -163,7 +163,7 @@ impl Login {
         }
 
         let mut nonce = [0; 18];
-        getrandom::fill(&mut nonce).map_err(|cause| insecure(refused(cause.to_string())))?;
+        klog_os::fill_random(&mut nonce);
         let (mut client, first) = match name == mechanism.name() {
             true => SaslClient::start(credentials, nonce),
             false => (SaslClient::Plain, credentials.password.expose().into()),

@@ -11,7 +11,7 @@ mod settings;
 mod setup;
 mod writer;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::marker::PhantomData;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -20,12 +20,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use bytestring::ByteString;
 use futures_util::future::BoxFuture;
-use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Stream;
+use klog_base::HashMap;
+use klog_os::sync::Mutex;
 use klog_wire::{Fields as _, Request};
 use login::Login;
 
@@ -118,7 +119,7 @@ impl RequestConnection {
         let close_signal =
             Arc::new(CloseSignal { token: CancellationToken::new(), cause: OnceLock::new() });
         let in_flight_queue: InFlightQueue = Arc::new(Mutex::new(Some(VecDeque::new())));
-        let (read, write) = stream.into_split();
+        let (read, write) = crate::stream::split(stream);
         let reader = frames::Reader {
             read,
             address: address.clone(),
@@ -128,7 +129,7 @@ impl RequestConnection {
             max_idle: settings.max_idle,
             received: 0,
         };
-        tokio::spawn(reader.run());
+        klog_os::spawn(reader.run());
         let writer = writer::Writer {
             write,
             requests,
@@ -138,11 +139,11 @@ impl RequestConnection {
             client_id: settings.client_id.clone(),
             login: None,
         };
-        tokio::spawn(writer.run());
+        klog_os::spawn(writer.run());
         RequestConnection {
             address,
             client_id: settings.client_id.clone(),
-            versions: HashMap::new(),
+            versions: HashMap::default(),
             transaction_version: 0,
             outgoing,
             in_flight: Arc::new(Semaphore::new(settings.max_in_flight.max(1))),

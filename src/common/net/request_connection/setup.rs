@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use socket2::TcpKeepalive;
-use tokio::net::TcpStream;
 
 use super::login::Login;
 use super::{AddressFamily, ConnectionError, ConnectionSettings, RequestConnection, frames};
 use crate::{SecurityError, Stream};
 use klog_base::{ErrorCode, host_of};
 use klog_dial::DialError;
+use klog_os::Socket;
 use klog_wire::Request;
 use klog_wire::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 
@@ -126,10 +126,14 @@ async fn greet(
     let stream = connect(address, settings).await?;
     connected.store(true, Ordering::Relaxed);
     let stream = match &settings.security.tls {
-        None => Stream::Plain(stream),
+        None => Stream::Left(stream),
         Some(tls) => {
+            let stream = stream.into_tcp().map_err(|cause| ConnectionError::Connect {
+                address: address.into(),
+                cause: Arc::new(cause),
+            })?;
             let secured = tls.connect(host_of(address), stream).await;
-            Stream::Tls(Box::new(
+            Stream::Right(Box::new(
                 secured.map_err(|cause| ConnectionError::insecure(address, cause))?,
             ))
         }
@@ -145,10 +149,7 @@ async fn greet(
     Ok(connection)
 }
 
-async fn connect(
-    address: &str,
-    settings: &ConnectionSettings,
-) -> Result<TcpStream, ConnectionError> {
+async fn connect(address: &str, settings: &ConnectionSettings) -> Result<Socket, ConnectionError> {
     let is_wanted: fn(&SocketAddr) -> bool = match settings.address_family {
         AddressFamily::Any => |_| true,
         AddressFamily::V4 => SocketAddr::is_ipv4,
@@ -169,7 +170,13 @@ async fn connect(
 }
 
 /// Ignores errors: none of these options changes what is sent.
-fn set_options(stream: &TcpStream, settings: &ConnectionSettings) {
+fn set_options(socket: &Socket, settings: &ConnectionSettings) {
+    let stream = match socket {
+        Socket::Tcp(stream) => stream,
+        Socket::Simulated(end) => {
+            return settings.lost_after.map_or((), |it| end.limit_silence(it));
+        }
+    };
     let socket = socket2::SockRef::from(stream);
     let _ = socket.set_tcp_nodelay(settings.nodelay);
     let _ = socket.set_keepalive(settings.keepalive);

@@ -7,12 +7,12 @@ mod tests;
 use std::io::{self, ErrorKind, IoSlice, Write};
 
 use bytes::{Buf as _, BytesMut};
-use parking_lot::Mutex;
+use klog_os::Socket;
 use rustls::ServerConnection;
 use rustls::pki_types::CertificateDer;
 use rustls::server::{Accepted, AcceptedAlert, Acceptor};
-use tokio::net::TcpStream;
 
+use klog_os::sync::Mutex;
 use klog_tls::{HandshakeError, ListenerTls};
 
 /// The size of a read from the socket: a TLS record has up to 16 KiB.
@@ -48,10 +48,10 @@ impl TlsSession {
     /// read the alert as the length of a response, and allocate that much memory.
     pub(super) async fn accept(
         listener: &ListenerTls,
-        socket: &TcpStream,
+        socket: &Socket,
     ) -> Result<TlsSession, HandshakeError> {
         let mut first = [0; 4];
-        let count = socket.peek(&mut first).await?;
+        let count = socket.tcp()?.peek(&mut first).await?;
         match first[0] {
             _ if count == 0 => return Err(HandshakeError::Closed),
             HANDSHAKE => {}
@@ -83,7 +83,7 @@ impl TlsSession {
     /// once the client has closed the connection.
     pub(crate) async fn fill(
         &self,
-        socket: &TcpStream,
+        socket: &Socket,
         buffer: &mut BytesMut,
         step: usize,
     ) -> io::Result<usize> {
@@ -98,7 +98,7 @@ impl TlsSession {
 
     /// Encrypts some of the bytes and sends what the socket accepts. Returns how many were encrypted:
     /// the last ones may need [`Self::flush`] to leave.
-    pub(crate) fn write(&self, socket: &TcpStream, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+    pub(crate) fn write(&self, socket: &Socket, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let mut state = self.0.lock();
         state.flush(socket)?;
         let count = state.tls.writer().write_vectored(parts)?;
@@ -112,12 +112,12 @@ impl TlsSession {
     ///
     /// # Errors
     /// `WouldBlock` if the socket does not accept all of them.
-    pub(crate) fn flush(&self, socket: &TcpStream) -> io::Result<()> {
+    pub(crate) fn flush(&self, socket: &Socket) -> io::Result<()> {
         self.0.lock().flush(socket)
     }
 
     /// Tells the client that the connection ends here, as far as this is possible without waiting.
-    pub(crate) fn close(&self, socket: &TcpStream) {
+    pub(crate) fn close(&self, socket: &Socket) {
         let mut state = self.0.lock();
         state.tls.send_close_notify();
         let _ = state.flush(socket);
@@ -126,7 +126,7 @@ impl TlsSession {
 
 /// Receives the client's first message. More bytes than that may arrive.
 async fn client_hello(
-    socket: &TcpStream,
+    socket: &Socket,
     received: &mut BytesMut,
 ) -> Result<Accepted, HandshakeError> {
     let mut acceptor = Acceptor::default();
@@ -153,13 +153,13 @@ async fn client_hello(
 }
 
 /// Tells the client why it is refused, as far as this is possible without waiting.
-fn refuse(socket: &TcpStream, error: rustls::Error, mut alert: AcceptedAlert) -> HandshakeError {
+fn refuse(socket: &Socket, error: rustls::Error, mut alert: AcceptedAlert) -> HandshakeError {
     let _ = alert.write_all(&mut Output(socket));
     error.into()
 }
 
 /// Reads from the socket. An idle connection keeps no buffer.
-fn receive(socket: &TcpStream, received: &mut BytesMut) -> io::Result<usize> {
+fn receive(socket: &Socket, received: &mut BytesMut) -> io::Result<usize> {
     received.reserve(READ_BYTES);
     let count = socket.try_read_buf(received);
     if received.is_empty() {
@@ -174,7 +174,7 @@ const BAD_CERTIFICATE: [u8; 7] = [21, 3, 3, 0, 2, 2, 42];
 
 impl State {
     /// Continues the handshake. `None` once it is complete.
-    fn shake_hands(&mut self, socket: &TcpStream) -> Result<Option<Wait>, HandshakeError> {
+    fn shake_hands(&mut self, socket: &Socket) -> Result<Option<Wait>, HandshakeError> {
         loop {
             match self.flush(socket) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
@@ -201,12 +201,7 @@ impl State {
         }
     }
 
-    fn fill(
-        &mut self,
-        socket: &TcpStream,
-        buffer: &mut BytesMut,
-        step: usize,
-    ) -> io::Result<usize> {
+    fn fill(&mut self, socket: &Socket, buffer: &mut BytesMut, step: usize) -> io::Result<usize> {
         let before = buffer.len();
         loop {
             self.take_decrypted(buffer)?;
@@ -244,7 +239,7 @@ impl State {
     }
 
     /// Decrypts a part of the received bytes. Returns whether more can follow.
-    fn decrypt(&mut self, socket: &TcpStream) -> io::Result<bool> {
+    fn decrypt(&mut self, socket: &Socket) -> io::Result<bool> {
         let mut rest = &self.received[..];
         let count = self.tls.read_tls(&mut rest)?;
         self.received.advance(count);
@@ -252,7 +247,7 @@ impl State {
         if matches!(processed, Err(rustls::Error::NoCertificatesPresented))
             && self.tls.protocol_version() == Some(rustls::ProtocolVersion::TLSv1_2)
         {
-            let _ = socket.try_write(&BAD_CERTIFICATE); // the connection ends anyway
+            let _ = socket.try_write(&[IoSlice::new(&BAD_CERTIFICATE)]); // the connection ends anyway
             return Err(io::Error::other(rustls::Error::NoCertificatesPresented));
         }
         // An alert, or an answer to new keys. What does not leave at once leaves with the next response.
@@ -266,7 +261,7 @@ impl State {
         Ok(count > 0)
     }
 
-    fn flush(&mut self, socket: &TcpStream) -> io::Result<()> {
+    fn flush(&mut self, socket: &Socket) -> io::Result<()> {
         while self.tls.wants_write() {
             self.tls.write_tls(&mut Output(socket))?;
         }
@@ -275,15 +270,15 @@ impl State {
 }
 
 /// Writes without waiting.
-struct Output<'a>(&'a TcpStream);
+struct Output<'a>(&'a Socket);
 
 impl Write for Output<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.try_write(bytes)
+        self.0.try_write(&[IoSlice::new(bytes)])
     }
 
     fn write_vectored(&mut self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
-        self.0.try_write_vectored(parts)
+        self.0.try_write(parts)
     }
 
     fn flush(&mut self) -> io::Result<()> {

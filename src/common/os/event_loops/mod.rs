@@ -38,13 +38,14 @@ use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::Poll;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 pub use self::mutex::LoopMutex;
-use crate::with_alarm;
+use crate::host::{Place, simulated};
+use crate::{Instant, with_alarm};
 
 /// Loads are measured over this time.
 const PERIOD: Duration = Duration::from_millis(100);
@@ -83,7 +84,11 @@ pub(crate) fn is_loop() -> bool {
 /// 512 calls of a loop can wait at once, which is tokio's limit for blocking threads.
 pub fn aside<T>(work: impl FnOnce() -> T) -> T {
     fn run(work: &mut dyn FnMut()) {
-        if is_loop() { tokio::task::block_in_place(work) } else { work() }
+        match simulated() {
+            Some(host) => host.aside(work),
+            None if is_loop() => tokio::task::block_in_place(work),
+            None => work(),
+        }
     }
     let (mut work, mut result) = (Some(work), None);
     run(&mut || result = work.take().map(|work| work()));
@@ -169,7 +174,7 @@ impl Seat {
     pub fn spawn<F: Future<Output = ()> + Send + 'static>(task: impl FnOnce(Seat) -> F) {
         let shared = Arc::new(Shared::default());
         let seat = Seat { number: None, measured: Instant::now(), shared: shared.clone() };
-        run_on(&Handle::current(), Box::pin(task(seat)), shared);
+        start(Box::pin(task(seat)), shared);
     }
 
     /// Moves the task if another loop suits it better. Returns whether it has moved; the caller
@@ -187,7 +192,7 @@ impl Seat {
 
     fn better_loop(&mut self, now: Instant) -> Option<Handle> {
         let period = now.duration_since(self.measured);
-        if self.number.is_some() && period < PERIOD {
+        if self.number.is_some() && period < PERIOD || simulated().is_some() {
             return None;
         }
         let mut loops = LOOPS.get()?.lock();
@@ -202,12 +207,22 @@ impl Seat {
     }
 }
 
+/// A simulated process has one loop.
+fn start(mut task: BoxedTask, shared: Arc<Shared>) {
+    match simulated() {
+        None => run_on(&Handle::current(), task, shared),
+        Some(host) => {
+            host.spawn(Box::pin(async move { with_alarm(task.as_mut()).await }), Place::Loop);
+        }
+    }
+}
+
 /// Polls a task on one runtime, until it ends or moves.
 fn run_on(runtime: &Handle, mut task: BoxedTask, shared: Arc<Shared>) {
     runtime.spawn(async move {
         let mut target = None;
         with_alarm(pin!(poll_fn(|context| {
-            let start = Instant::now();
+            let start = std::time::Instant::now();
             let poll = task.as_mut().poll(context);
             shared.worked_ns.fetch_add(start.elapsed().as_nanos() as u64, Ordering::Relaxed);
             target = shared.moves_to.lock().take().filter(|_| poll.is_pending());

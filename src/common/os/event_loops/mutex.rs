@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use parking_lot::{Mutex, MutexGuard};
-
 use super::aside;
+use crate::sync::{Mutex, MutexGuard};
 
 /// A holder that takes longer than this may be waiting for a disk.
 const BRIEF: Duration = Duration::from_millis(1);

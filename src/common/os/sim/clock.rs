@@ -18,6 +18,10 @@ impl SimClock {
         SimClock(Arc::new(AtomicU64::new(u64::try_from(start.0).unwrap_or(0) * 1000)))
     }
 
+    pub fn set(&self, time: Millis) {
+        self.0.store(u64::try_from(time.0).unwrap_or(0) * 1000, Ordering::Relaxed);
+    }
+
     pub fn advance_us(&self, microseconds: u64) {
         self.0.fetch_add(microseconds, Ordering::Relaxed);
     }

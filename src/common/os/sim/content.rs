@@ -37,11 +37,12 @@ pub(crate) struct Content {
     stale: bool,
     /// A crash does not change it, because file systems write it together with the length.
     pub modified: Millis,
+    pub created: Millis,
 }
 
 impl Content {
     pub(crate) fn made_at(time: Millis) -> Content {
-        Content { modified: time, ..Content::default() }
+        Content { modified: time, created: time, ..Content::default() }
     }
 
     /// The content as readers see it.

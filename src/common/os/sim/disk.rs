@@ -174,6 +174,9 @@ impl State {
 
     /// The part of `wanted` bytes for which there is space.
     fn room_for(&self, wanted: usize) -> usize {
+        if self.capacity_bytes == u64::MAX {
+            return wanted;
+        }
         let left = self.capacity_bytes.saturating_sub(self.tree.bytes());
         usize::try_from(left).unwrap_or(usize::MAX).min(wanted)
     }
@@ -292,6 +295,11 @@ impl Disk for SimDisk {
 
     fn link(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.rename_like(|tree| tree.link(from, to))
+    }
+
+    fn created(&self, path: &Path) -> Option<Millis> {
+        let tree = &mut self.0.lock().tree;
+        Some(tree.file(tree.find(path).ok()?).ok()?.created)
     }
 }
 

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::GroupCoordinator;
 use klog_base::TopicId;
 use klog_group::Topics;
 use klog_image::Image;
+use klog_os::sync::Mutex;
 
 /// Numbers the metadata images: the last one seen, and its number.
 #[derive(Debug, Default)]

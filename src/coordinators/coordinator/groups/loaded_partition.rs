@@ -1,12 +1,13 @@
 //! The state that one partition of `__consumer_offsets` holds, as its records say.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 
 use bytestring::ByteString;
 
 use crate::id_partitioner::IdPartitioner;
 use crate::leadership::Leadership;
 use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits};
+use klog_base::{HashMap, HashSet};
 use klog_group::{
     ClassicGroupRecord, CommittedOffsets, ConsumerGroup, ConsumerGroupSettings, CoordinatorRecord,
     RecordError, ShareGroup, ShareGroupRecord, StreamsGroup,
@@ -38,7 +39,7 @@ impl LoadedPartition {
             consumer_groups: BTreeMap::new(),
             streams_groups: BTreeMap::new(),
             offsets: BTreeMap::new(),
-            pending: HashMap::new(),
+            pending: HashMap::default(),
             unknown_records: 0,
         }
     }

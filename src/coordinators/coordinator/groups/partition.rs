@@ -1,20 +1,19 @@
 //! The groups in one partition of `__consumer_offsets`.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use bytestring::ByteString;
-use parking_lot::{Mutex, RwLock};
 use tokio::sync::oneshot;
 
 use super::copied;
 use crate::leadership::{Durable, Leadership, until_durable};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap, HashSet};
 use klog_group::{
     ClassicGroup, ClassicGroupSettings, CommittedOffsets, CoordinatorRecord, Group, JoinGroupReply,
     Now, SyncGroupReply, Ticket,
 };
 use klog_os::event_loops::LoopMutex;
+use klog_os::sync::{Mutex, RwLock};
 
 /// A group, shared by requests and the timer.
 pub(crate) type SharedGroup = Arc<LoopMutex<CoordinatedGroup>>;
@@ -44,8 +43,8 @@ impl CoordinatedGroup {
             group,
             offsets: CommittedOffsets::default(),
             leadership,
-            joins: HashMap::new(),
-            syncs: HashMap::new(),
+            joins: HashMap::default(),
+            syncs: HashMap::default(),
             timer_at: i64::MAX,
             stored: false,
             unwritten: Vec::new(),

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytestring::ByteString;
-use tokio::task::JoinSet;
 
 use super::{CoordinatedGroup, GroupCoordinator, SharedGroup, copied};
 use crate::leadership::{Durable, until_durable};
@@ -16,6 +15,7 @@ use klog_group::{
     ShareHeartbeat, ShareHeartbeatReply, StateChange, StatePartition,
 };
 use klog_image::{SHARE_VERSION_FEATURE, share_group_config};
+use klog_os::TaskSet;
 use klog_share::ShareKey;
 
 /// A change that its group has stored as an intent. The group makes no other one until this one has
@@ -243,7 +243,7 @@ async fn for_each<F: Future<Output = Result<(), ErrorCode>> + Send + 'static>(
     if let Err(code) = stored(intent).await {
         return partitions.into_iter().map(|partition| (partition, Err(code))).collect();
     }
-    let mut calls = JoinSet::new();
+    let mut calls = TaskSet::default();
     for it in partitions {
         let key = ShareKey { group: group.clone(), topic_id: it.topic_id, partition: it.partition };
         let outcome = call(key, it.start);

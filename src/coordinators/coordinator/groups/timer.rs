@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::{GroupCoordinator, GroupPartition, SharedGroup, streams};
 use klog_group::{CoordinatorRecord, Group};
+use klog_os::sync::Mutex;
 
 /// A timer that is this late shows that the process has not run for a while.
 const LATE_MS: i64 = 20;
@@ -62,6 +62,7 @@ impl GroupCoordinator {
             let wait = self.timer.next().map_or(i64::MAX, |next| next.saturating_sub(now));
             let wait = Duration::from_millis(u64::try_from(wait).unwrap_or(0).min(3_600_000));
             tokio::select! {
+                biased;
                 () = tokio::time::sleep(wait) => {}
                 () = self.timer.earlier.notified() => {}
             }

@@ -1,6 +1,6 @@
 //! Merges the copies of each misplaced group, and writes the result to the group's partition.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use bytestring::ByteString;
@@ -8,6 +8,7 @@ use bytestring::ByteString;
 use super::topic::{MoveError, MovedRecord, Purpose, RECORDS_PER_BATCH, SurveyedTopic, is_removal};
 use super::transactions::Transactions;
 use crate::topic::{DECOMPRESSED_AT_MOST, LoadError, marker_commits, read_all};
+use klog_base::{HashMap, HashSet};
 use klog_group::merge::{GroupCopy, TimedRecord, merge};
 use klog_group::{CoordinatorRecord, RecordError};
 use klog_record::{Batch, records};
@@ -94,7 +95,8 @@ impl<'a> Copies<'a> {
     fn read(topic: &'a SurveyedTopic<'a>) -> Result<Copies<'a>, LoadError<RecordError>> {
         let ids = topic.misplaced_ids();
         let right: HashSet<i32> = ids.iter().filter_map(|id| topic.right_index(id)).collect();
-        let mut copies = Copies { topic, ids, by_id: HashMap::new(), pending: HashMap::new() };
+        let mut copies =
+            Copies { topic, ids, by_id: HashMap::default(), pending: HashMap::default() };
         for (index, partition) in &topic.partitions {
             if right.contains(index) || partition.misplaced_ids().next().is_some() {
                 read_all(&partition.leadership.partition, |batch| copies.apply(*index, batch))?;

@@ -1,7 +1,7 @@
 //! Finds, appends and removes the records of a coordinator's topic whose ids belong to another
 //! partition.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
 use bytes::Bytes;
@@ -12,7 +12,7 @@ use crate::leadership::{Leadership, TxnRefusal, begin_verification};
 use crate::topic::{
     CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, Unwritable, build, marker_commits, read_all,
 };
-use klog_base::{ErrorCode, Millis};
+use klog_base::{ErrorCode, HashMap, Millis};
 use klog_group as group;
 use klog_group::CoordinatorRecord;
 use klog_log::{StorageError, Verification};
@@ -113,11 +113,14 @@ impl<'a> SurveyedTopic<'a> {
             kind,
             partitioner: IdPartitioner::new(count),
             partitions: BTreeMap::new(),
-            partitioned_as_kafka_until: HashMap::new(),
+            partitioned_as_kafka_until: HashMap::default(),
         };
         for leadership in led {
-            let mut partition =
-                SurveyedPartition { leadership, keys: HashMap::new(), pending: HashMap::new() };
+            let mut partition = SurveyedPartition {
+                leadership,
+                keys: HashMap::default(),
+                pending: HashMap::default(),
+            };
             if read_all(&leadership.partition, |batch| topic.note(&mut partition, batch)).is_ok() {
                 topic.partitions.insert(leadership.index(), partition);
             }

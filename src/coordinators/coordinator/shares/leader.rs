@@ -3,7 +3,7 @@
 //! A group's partitions are in memory only while it has a session here. A frozen member's session may
 //! outlive a reset or the group's deletion, so each partition compares itself with the stored state.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use super::losses::RecentLosses;
 use super::partition::SharePartition;
 use super::read::led;
 use super::state_client::StateClient;
-use klog_base::{ErrorCode, TopicId, TopicName};
+use klog_base::{ErrorCode, HashMap, TopicId, TopicName};
 use klog_config::ShareGroupConfig;
 use klog_image::{Image, NewTopic, share_group_config};
 use klog_os::event_loops::LoopMutex;
@@ -200,7 +200,7 @@ impl ShareLeader {
         let group = groups.by_id.entry(group_id.into()).or_insert_with(|| {
             let image = storage.image();
             let config = Arc::new(share_group_config(&storage.config, &image, group_id));
-            Group { sessions: HashMap::new(), partitions: HashMap::new(), config, image }
+            Group { sessions: HashMap::default(), partitions: HashMap::default(), config, image }
         });
         let (partitions, is_open) = (BTreeSet::new(), Arc::new(AtomicBool::new(true)));
         let session = Session { next_epoch: OPEN, peer, partitions, is_open };

@@ -1,15 +1,14 @@
 //! Reports records that retention or a trim has deleted before their share group finished them. The
 //! group moves to the start of the log at once, so its offsets show no trace of the loss.
 
-use std::collections::HashMap;
 use std::sync::atomic::Ordering::Relaxed;
 
 use bytestring::ByteString;
-use parking_lot::Mutex;
 
 use super::partition::{SharePartition, State};
-use klog_base::TopicName;
+use klog_base::{HashMap, TopicName};
 use klog_os::steady_ms;
+use klog_os::sync::Mutex;
 
 const REMEMBERED_MS: i64 = 3_600_000;
 const MAX_ENTRIES: usize = 1000;

@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::Bytes;
-use parking_lot::MutexGuard;
 use tokio::sync::watch;
 
 use super::leader::Context;
@@ -20,6 +19,7 @@ use klog_config::{ShareGroupConfig, ShareReset};
 use klog_log::Read;
 use klog_os::event_loops::LoopMutex;
 use klog_os::steady_ms;
+use klog_os::sync::MutexGuard;
 use klog_partition::{ParkedFetches, RemoteOffset, Waiter, WakeOn};
 use klog_share::{AckRange, Acquired, Delivery, DeliveryRules, Demand, ShareKey};
 

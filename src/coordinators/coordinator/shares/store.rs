@@ -1,12 +1,11 @@
 //! The share coordinator: keeps the state of share partitions in `__share_group_state`.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use crate::leadership::{Durable, Leadership, append_error_code};
 use crate::led_partitions::{LedPartitions, PartitionsNow};
 use crate::topic::{CoordinatorTopic, DECOMPRESSED_AT_MOST, LoadError, build};
-use klog_base::{ErrorCode, with_causes};
+use klog_base::{ErrorCode, HashMap, HashSet, with_causes};
 use klog_os::event_loops::LoopMutex;
 use klog_partition::Storage;
 use klog_record::{Batch, BatchOptions, records};

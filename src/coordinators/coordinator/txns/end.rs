@@ -1,13 +1,13 @@
 //! EndTxn.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use bytestring::ByteString;
 
 use super::{CoordinatedTxn, TransactionCoordinator, TxnPartition};
 use crate::leadership::{Durable, until_durable};
 use klog_base::{ErrorCode, Protection};
+use klog_os::Instant;
 use klog_txn::{EndDecision, EndRequest, ProducerIdAndEpoch, Rejection, TxnVersion};
 
 impl TransactionCoordinator {

@@ -19,6 +19,7 @@ impl TransactionCoordinator {
         let mut retries = tokio::time::interval(RETRY_INTERVAL);
         loop {
             tokio::select! {
+                biased;
                 _ = timeouts.tick() => self.abort_overdue().await,
                 _ = retries.tick() => self.finish_unfinished().await,
             }

@@ -49,7 +49,7 @@ impl TransactionCoordinator {
         };
         let (ending, outcome_durable) = begin_to_finish(partition, id)?;
         let (coordinator, partition, id) = (self.clone(), partition.clone(), id.clone());
-        Some(tokio::spawn(async move {
+        Some(klog_os::spawn(async move {
             let written = match until_durable(outcome_durable).await {
                 // The topic is gone for good.
                 Ok(()) if is_returned == Some(false) => Ok(()),

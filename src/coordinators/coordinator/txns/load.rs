@@ -1,13 +1,13 @@
 //! Restores the transactions of the partitions of `__transaction_state` that this broker leads.
 
-use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::loaded_partition::{LoadedPartition, Outcome};
 use super::orphaned::end_orphaned;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::leadership::Leadership;
+use klog_base::HashMap;
+use klog_os::Instant;
 
 impl TransactionCoordinator {
     /// Loads partitions whose leadership began at `won`, and serves each as soon as possible.
@@ -22,7 +22,7 @@ impl TransactionCoordinator {
     /// Loads all transactional ids of the cluster, and ends orphaned transactions. No id is served
     /// before the end, so no transaction begins meanwhile. Blocking.
     pub(crate) fn load_all(&self, to_load: Vec<Leadership>, won: Instant) {
-        let mut outcomes: HashMap<i64, Outcome> = HashMap::new();
+        let mut outcomes: HashMap<i64, Outcome> = HashMap::default();
         let mut partitions: Vec<Arc<TxnPartition>> = Vec::with_capacity(to_load.len());
         for partition in to_load.into_iter().filter_map(|leadership| self.read(leadership)) {
             for (producer_id, outcome) in partition.outcomes {

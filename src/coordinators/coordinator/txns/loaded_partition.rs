@@ -1,13 +1,13 @@
 //! The state that one partition of `__transaction_state` holds, as its records say.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
 use crate::id_partitioner::IdPartitioner;
 use crate::leadership::Leadership;
 use crate::topic::{DECOMPRESSED_AT_MOST, LoadError};
-use klog_base::TopicPartition;
+use klog_base::{HashMap, TopicPartition};
 use klog_record::{Batch, records};
 use klog_txn::{RecordError, Transaction, TxnVersion, decode};
 
@@ -40,7 +40,7 @@ impl LoadedPartition {
             leadership,
             partitioner,
             transactions: BTreeMap::new(),
-            outcomes: HashMap::new(),
+            outcomes: HashMap::default(),
         }
     }
 

@@ -5,7 +5,7 @@
 //! forever. A broker that is the whole cluster can tell: it has loaded every transaction.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::loaded_partition::Outcome;
@@ -15,7 +15,7 @@ use super::trashed::hidden_topic;
 use super::{TransactionCoordinator, TxnPartition};
 use crate::loader::is_single_node;
 use crate::topic::{LoadError, read_between};
-use klog_base::{Millis, Offset, TopicPartition, with_causes};
+use klog_base::{HashMap, Millis, Offset, TopicPartition, with_causes};
 use klog_partition::Partition;
 use klog_txn::{RecordError, TxnState, TxnVersion};
 
@@ -132,7 +132,7 @@ fn has_marker_since(
 /// Raises the epochs of transactional ids to the newest ones in the partitions' logs. No epoch is
 /// assigned twice, whatever coordinator's records a power cut took.
 fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition>]) {
-    let mut newest: HashMap<i64, i16> = HashMap::new();
+    let mut newest: HashMap<i64, i16> = HashMap::default();
     for partition in coordinator.storage.partitions.online() {
         for (producer_id, producer) in partition.log().producers() {
             let epoch = newest.entry(producer_id).or_default();
@@ -168,7 +168,7 @@ fn raise_epochs(coordinator: &TransactionCoordinator, loaded: &[Arc<TxnPartition
 fn known_producers(loaded: &[Arc<TxnPartition>]) -> HashMap<i64, KnownProducer> {
     let all = loaded.iter().flat_map(|partition| partition.all());
     let states = all.filter_map(|(_, found)| found.lock().state.clone());
-    let mut producers = HashMap::new();
+    let mut producers = HashMap::default();
     // A producer has further ids while topics in the trash wait for its markers.
     for state in states {
         let new = KnownProducer { epoch: state.epoch, partitions: BTreeSet::new() };

@@ -1,14 +1,15 @@
 //! The transactional ids in one partition of `__transaction_state`.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Instant;
 
 use bytestring::ByteString;
-use parking_lot::{Mutex, RwLock};
 
 use crate::leadership::{Durable, Leadership};
+use klog_base::{HashMap, HashSet};
+use klog_os::Instant;
 use klog_os::event_loops::LoopMutex;
+use klog_os::sync::{Mutex, RwLock};
 use klog_txn::{ProducerIdAndEpoch, Transaction};
 
 /// A transactional id, shared by requests and background tasks.

@@ -1,15 +1,14 @@
 //! Sends transaction markers to the brokers that lead the partitions. While a broker handles one
 //! request, the markers of further transactions collect for the next one.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 use super::markers::Marker;
-use klog_base::{ErrorCode, TopicPartition, group_by_topic};
+use klog_base::{ErrorCode, HashMap, TopicPartition, group_by_topic};
 use klog_interbroker::Peers;
+use klog_os::sync::Mutex;
 use klog_wire::write_txn_markers::{
     WritableTxnMarker, WritableTxnMarkerResult, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
 };
@@ -48,7 +47,7 @@ impl RemoteMarkers {
         let queued = Queued { marker, partitions, done };
         let start = || {
             let (queue, waiting) = mpsc::unbounded_channel();
-            tokio::spawn(send(self.peers.clone(), broker, waiting));
+            klog_os::spawn(send(self.peers.clone(), broker, waiting));
             queue
         };
         // Sending fails only while the runtime stops.

@@ -12,7 +12,7 @@ mod sync;
 #[cfg(test)]
 pub(super) mod tests;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use bytestring::ByteString;
@@ -20,7 +20,7 @@ use bytestring::ByteString;
 use super::offsets::Committer;
 use super::records::{ClassicGroupRecord, StoredMember};
 use super::{ClassicGroupSettings, Effect, Now};
-use klog_base::{Cursor, ErrorCode};
+use klog_base::{Cursor, ErrorCode, HashMap};
 
 pub use join::{JoinGroup, JoinGroupReply, JoinedMember};
 pub use leave::LeavingMember;
@@ -123,7 +123,7 @@ impl ClassicGroup {
             protocol: None,
             leader: None,
             members: BTreeMap::new(),
-            static_members: HashMap::new(),
+            static_members: HashMap::default(),
             pending_members: BTreeMap::new(),
             join: None,
             sync_deadline: None,

@@ -1,13 +1,11 @@
 //! SyncGroup: the leader sends the assignments, and each member receives its own.
 
-use std::collections::HashMap;
-
 use bytes::Bytes;
 use bytestring::ByteString;
 
 use super::{ClassicGroup, ClassicGroupState};
 use crate::{Effect, Now, Ticket};
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct SyncGroup {

@@ -27,8 +27,8 @@ impl Run {
             group: ClassicGroup::new("g".into(), config, at(0)),
             now: 0,
             tickets: 0,
-            joined: HashMap::new(),
-            synced: HashMap::new(),
+            joined: HashMap::default(),
+            synced: HashMap::default(),
             stored: None,
         }
     }
@@ -323,7 +323,7 @@ fn assignments_are_withheld_if_storing_them_fails() {
         generation: 1,
         protocol_type: None,
         protocol: None,
-        assignments: HashMap::from([(joined.member_id.clone(), Bytes::from_static(b"all"))]),
+        assignments: HashMap::from_iter([(joined.member_id.clone(), Bytes::from_static(b"all"))]),
     };
     let mut out = Vec::new();
     run.group.sync(sync, Ticket(50), at(0), &mut out);

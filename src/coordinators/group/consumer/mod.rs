@@ -20,13 +20,13 @@ mod target;
 pub(super) mod tests;
 mod topic_ids;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use bytestring::ByteString;
 
 use super::Now;
 use super::assignor::{Assignor, PartitionsById};
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashMap, TopicId};
 
 pub use describe::{ConsumerGroupDescription, ConsumerGroupState, ConsumerMemberDescription};
 pub use heartbeat::{Heartbeat, HeartbeatReply, is_blank};
@@ -160,8 +160,8 @@ impl ConsumerGroup {
             id,
             config,
             persisted: Persisted::default(),
-            owners: HashMap::new(),
-            static_members: HashMap::new(),
+            owners: HashMap::default(),
+            static_members: HashMap::default(),
             deadlines: BTreeMap::new(),
             seen: None,
             matched: BTreeMap::new(),

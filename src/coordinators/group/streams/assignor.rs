@@ -2,9 +2,10 @@
 //! then over the threads of each process. Within these shares, a task stays with its owner, or else
 //! goes to a process that has its state. No process gets a task twice.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::member::{Task, Tasks};
+use klog_base::HashMap;
 
 /// A member, as the assignor sees it.
 #[derive(Debug)]
@@ -57,7 +58,7 @@ pub(super) fn assign(
 }
 
 fn claims<'a>(threads: impl Iterator<Item = (usize, &'a Thread<'a>)>) -> Claims<'a> {
-    let mut claims = Claims::new();
+    let mut claims = Claims::default();
     for (at, thread) in threads {
         for task in &thread.previous.active {
             claims.entry(task).or_default()[0].push(at);
@@ -142,7 +143,7 @@ fn place_standbys<'a>(
     let mut loads = Loads::new(weights, active.iter().map(Vec::len).collect());
     let all = loads.counts.iter().sum::<usize>() + replicas * stateful.len();
     let total: usize = weights.iter().sum();
-    let mut holders: HashMap<&Task, Vec<usize>> = HashMap::new();
+    let mut holders: HashMap<&Task, Vec<usize>> = HashMap::default();
     for (at, tasks) in active.iter().enumerate() {
         holders.extend(tasks.iter().map(|task| (*task, vec![at])));
     }

@@ -25,11 +25,12 @@ mod target;
 mod tests;
 mod topology;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytestring::ByteString;
 
 use super::Now;
+use klog_base::HashMap;
 
 pub use describe::{EndpointPartitions, StreamsGroupDescription, StreamsMemberDescription};
 pub use heartbeat::{Status, StatusCode, StreamsHeartbeat, StreamsHeartbeatReply};
@@ -139,8 +140,8 @@ impl StreamsGroup {
         StreamsGroup {
             id,
             persisted: Persisted::default(),
-            holders: HashMap::new(),
-            static_members: HashMap::new(),
+            holders: HashMap::default(),
+            static_members: HashMap::default(),
             sessions: BTreeMap::new(),
             resolved: None,
             delayed_until: None,

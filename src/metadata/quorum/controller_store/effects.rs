@@ -132,7 +132,7 @@ impl Member {
         if !std::mem::replace(&mut self.is_full, true) {
             tracing::error!(error = %with_causes(&error), "cannot write the cluster's metadata; retrying");
         }
-        std::thread::sleep(WRITE_PAUSE);
+        klog_os::thread::sleep(WRITE_PAUSE);
         Ok(Vec::new())
     }
 

@@ -1,12 +1,11 @@
 //! The thread of a node of the quorum. It owns the metadata log, takes messages, and tells the state
 //! machine of the time.
 
-use std::collections::HashMap;
-use std::sync::{Arc, mpsc};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::BytesMut;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::branches::Origin;
 use super::decisions::Decisions;
@@ -18,10 +17,10 @@ use crate::peers::{PeerEvent, Peers};
 use crate::published::Published;
 use crate::start_error::end_process;
 use crate::{StartError, SubmitError, TWIN};
-use klog_base::{LeaderEpoch, Offset, Protection, quoted, with_causes};
+use klog_base::{HashMap, LeaderEpoch, Offset, Protection, quoted, with_causes};
 use klog_image::{Image, MetadataRecord};
 use klog_log::LogDir;
-use klog_os::{Os, steady_ms};
+use klog_os::{Instant, Os, steady_ms, thread};
 use klog_raft::{Caller, Input, Raft, Response, Stored, VoterHistory};
 use klog_record::control::Voter;
 
@@ -29,6 +28,8 @@ use klog_record::control::Voter;
 const MAX_GROUP: usize = 256;
 /// The longest wait for a successor when the node stops.
 const HAND_OVER: Duration = Duration::from_secs(2);
+
+type Inbox = mpsc::UnboundedReceiver<Message>;
 
 pub(crate) struct Member {
     pub(super) os: Os,
@@ -80,7 +81,7 @@ impl Member {
         (published, active_epoch, inbox): (
             Arc<Published>,
             watch::Sender<Option<i32>>,
-            mpsc::Sender<Message>,
+            mpsc::UnboundedSender<Message>,
         ),
     ) -> Result<Member, StartError> {
         let mut memory = Memory::read(os.disk.clone(), dir.folder())?;
@@ -137,7 +138,7 @@ impl Member {
             decisions: None,
             formatted: loaded.formatted,
             min_isr: settings.min_isr,
-            callers: HashMap::new(),
+            callers: HashMap::default(),
             last_caller: 0,
             peers,
             download: BytesMut::new(),
@@ -157,7 +158,7 @@ impl Member {
         self.raft.voters().latest().len() == 1 && self.raft.leader().is_some()
     }
 
-    pub(crate) fn run(mut self, inbox: &mpsc::Receiver<Message>) {
+    pub(crate) fn run(mut self, inbox: &mut Inbox) {
         while let Some(messages) = self.next_messages(inbox, Duration::MAX) {
             let stop = messages.iter().find_map(|message| match message {
                 Message::Stop { hands_over } => Some(*hands_over),
@@ -180,17 +181,12 @@ impl Member {
     }
 
     /// Waits for messages, or until the state machine has something to do, but not longer than `limit`.
-    fn next_messages(
-        &self,
-        inbox: &mpsc::Receiver<Message>,
-        limit: Duration,
-    ) -> Option<Vec<Message>> {
+    fn next_messages(&self, inbox: &mut Inbox, limit: Duration) -> Option<Vec<Message>> {
         let wait = u64::try_from(self.raft.wake_at().saturating_sub(steady_ms())).unwrap_or(0);
-        let first = match inbox.recv_timeout(Duration::from_millis(wait).min(limit)) {
-            Ok(first) => first,
-            Err(mpsc::RecvTimeoutError::Timeout) => return Some(Vec::new()),
-            Err(mpsc::RecvTimeoutError::Disconnected) => return None,
+        let Some(first) = thread::wait(Duration::from_millis(wait).min(limit), inbox.recv()) else {
+            return Some(Vec::new());
         };
+        let first = first?;
         let rest = std::iter::from_fn(|| inbox.try_recv().ok()).take(MAX_GROUP - 1);
         Some(std::iter::once(first).chain(rest).collect())
     }
@@ -250,7 +246,7 @@ impl Member {
     }
 
     /// Lets another node lead the quorum before this one stops.
-    fn hand_over(&mut self, inbox: &mpsc::Receiver<Message>) -> Result<(), StartError> {
+    fn hand_over(&mut self, inbox: &mut Inbox) -> Result<(), StartError> {
         let deadline = Instant::now() + HAND_OVER;
         self.step(Input::Stop)?;
         while !self.raft.may_exit() && Instant::now() < deadline {
@@ -262,14 +258,14 @@ impl Member {
     }
 
     /// After a failed write nothing can be committed until a restart.
-    fn refuse_changes(mut self, error: &StartError, inbox: &mpsc::Receiver<Message>) {
+    fn refuse_changes(mut self, error: &StartError, inbox: &mut Inbox) {
         tracing::error!(error = %with_causes(error), "the metadata log failed: topics and configs cannot be changed until klog is restarted");
         let reason = failed(error);
         if let Some(decisions) = self.decisions.take() {
             decisions.fail(&reason);
         }
         self.callers.clear();
-        while let Ok(message) = inbox.recv() {
+        while let Some(Some(message)) = thread::wait(Duration::MAX, inbox.recv()) {
             match message {
                 Message::Decide(_, reply) => {
                     let _ = reply.send(Decided::Here(Err(reason.clone()))); // the caller may have gone

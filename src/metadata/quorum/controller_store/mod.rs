@@ -13,12 +13,10 @@ mod member;
 mod quorum_view;
 mod settings;
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, mpsc};
-use std::thread::JoinHandle;
 
-use parking_lot::Mutex;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 pub use quorum_view::{QuorumView, ReplicaView};
 pub use settings::{Arrival, QuorumSettings};
@@ -33,6 +31,8 @@ use klog_base::{ErrorCode, TopicId};
 use klog_image::{Answer, ClusterCommand, Command, Refused};
 use klog_log::{LogDir, StorageError};
 use klog_os::Os;
+use klog_os::sync::Mutex;
+use klog_os::thread::{Thread, exit_with_error};
 use klog_raft::{QuorumIdentity, Request, Response};
 use member::Member;
 
@@ -45,8 +45,8 @@ pub struct ControllerStore {
     published: Arc<Published>,
     /// The epoch in which this node is the active controller.
     active_epoch: watch::Receiver<Option<i32>>,
-    inbox: Mutex<Option<mpsc::Sender<Message>>>,
-    thread: Mutex<Option<JoinHandle<()>>>,
+    inbox: Mutex<Option<mpsc::UnboundedSender<Message>>>,
+    thread: Mutex<Option<Thread>>,
     identity: Arc<QuorumIdentity>,
     origin: Origin,
     /// `None` for a node that is alone.
@@ -96,7 +96,7 @@ impl ControllerStore {
         dir.reserve().release();
         let published = Published::new();
         let (term, active_epoch) = watch::channel(None);
-        let (inbox, messages) = mpsc::channel();
+        let (inbox, mut messages) = mpsc::unbounded_channel();
         let identity = Arc::new(settings.identity());
         let controller = settings.serves_others().then(|| {
             let leader = published.leader.subscribe();
@@ -112,16 +112,15 @@ impl ControllerStore {
         };
         let member = Member::start(os, dir, (settings, origin.clone()), shared);
         let member = member.map_err(|error| error.in_folder(dir.folder()))?;
-        let thread = std::thread::Builder::new()
-            .name("metadata".into())
-            .spawn(move || {
-                let run = std::panic::AssertUnwindSafe(|| member.run(&messages));
-                if std::panic::catch_unwind(run).is_err() && is_in_cluster {
-                    // Without its part in the quorum, the node would look alive to others.
-                    tracing::error!("stopping this node at once: its controller has failed");
-                    std::process::exit(1);
-                }
-            })
+        let run = move || {
+            let run = std::panic::AssertUnwindSafe(|| member.run(&mut messages));
+            if std::panic::catch_unwind(run).is_err() && is_in_cluster {
+                // Without its part in the quorum, the node would look alive to others.
+                tracing::error!("stopping this node at once: its controller has failed");
+                exit_with_error();
+            }
+        };
+        let thread = Thread::start("metadata", Box::new(run))
             .map_err(StorageError::at("start a thread for", dir.folder()))?;
         Ok(ControllerStore {
             os: os.clone(),
@@ -250,7 +249,7 @@ impl ControllerStore {
         let _ = self.send(Message::Stop { hands_over }); // the thread may have ended
         self.inbox.lock().take();
         if let Some(thread) = self.thread.lock().take() {
-            let _ = thread.join();
+            thread.join();
         }
     }
 }

@@ -1,13 +1,12 @@
 //! Requests to the active controller, whichever node that is at the moment.
 
-use std::collections::HashMap;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::published::Leader;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 use klog_net::{ConnectionError, ConnectionSettings, Link};
 use klog_wire::Request;
 use klog_wire::allocate_producer_ids::AllocateProducerIdsRequest;
@@ -164,10 +163,12 @@ impl ControllerLink {
         let is_other = |now: &Option<Leader>| now.as_ref().is_some_and(|now| *now != leader);
         // A machine that is gone refuses no connection.
         let connection = tokio::select! {
+            biased;
             connection = self.link.to(&leader.address) => connection.map_err(lost)?,
             _ = news.wait_for(is_other) => return Ok(None),
         };
         tokio::select! {
+            biased;
             response = connection.call(request, within) => {
                 let response = response.map_err(lost)?;
                 Ok((!R::is_misdirected(&response)).then_some(response))

@@ -1,7 +1,7 @@
 //! Carries out the effects of [`Raft`] for an observer without a disk. Records above the high
 //! watermark stay in memory, because another leader may replace them; the others go into the image.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -11,7 +11,7 @@ use crate::peers::PeerEvent;
 use crate::published::Published;
 use crate::replay::{apply_batch, summarize};
 use crate::{QuorumSettings, StartError, TWIN, snapshot};
-use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_base::{ErrorCode, HashMap, LeaderEpoch, Offset};
 use klog_config::Listener;
 use klog_image::Image;
 use klog_raft::{
@@ -58,7 +58,7 @@ impl Follower {
             image: Image::default(),
             uncommitted: VecDeque::new(),
             download: BytesMut::new(),
-            asked: HashMap::new(),
+            asked: HashMap::default(),
             goal: None,
             failures: 0,
             has_seen_twin: false,

@@ -10,10 +10,10 @@ mod controller_link;
 mod follower;
 pub(super) mod submit;
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, mpsc};
 
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 
 pub use cluster_id::find as find_cluster_id;
 pub use controller_link::{ControllerError, ControllerLink, ControllerRequest};
@@ -26,6 +26,7 @@ use follower::Follower;
 use klog_base::{BrokerId, TopicId, millis};
 use klog_image::Command;
 use klog_net::ConnectionSettings;
+use klog_os::thread::{Thread, wait};
 use klog_os::{Os, steady_ms};
 use klog_raft::QuorumIdentity;
 
@@ -51,7 +52,7 @@ pub struct Observer {
     published: Arc<Published>,
     controller: Arc<ControllerLink>,
     /// `None` ends the thread.
-    inbox: mpsc::Sender<Option<PeerEvent>>,
+    inbox: mpsc::UnboundedSender<Option<PeerEvent>>,
 }
 
 impl Observer {
@@ -66,7 +67,7 @@ impl Observer {
             Some(known) => known.clone(),
             None => cluster_id::find(&settings.controllers, &settings.connection).await,
         };
-        let (published, (inbox, events)) = (Published::new(), mpsc::channel());
+        let (published, (inbox, events)) = (Published::new(), mpsc::unbounded_channel());
         let follower = Follower::new(&settings, &cluster_id, published.clone());
         let (tell, ObserverSettings { os, connection, probes_machines, .. }) =
             (inbox.clone(), settings);
@@ -78,10 +79,8 @@ impl Observer {
         let controller = Arc::new(ControllerLink::new(published.leader.subscribe(), connection));
         let observer = Observer { os, cluster_id, published, controller, inbox };
         let (complete, started) = oneshot::channel();
-        let thread = std::thread::Builder::new().name("metadata".into());
-        thread
-            .spawn(move || run(follower, peers, &events, complete))
-            .map_err(StartError::Thread)?;
+        let run = move || run(follower, peers, events, complete);
+        Thread::start("metadata", Box::new(run)).map_err(StartError::Thread)?;
         started.await.unwrap_or(Err(StartError::Stopped))?;
         Ok(Arc::new(observer))
     }
@@ -100,7 +99,7 @@ impl Observer {
 fn run(
     mut follower: Follower,
     mut peers: Peers,
-    events: &mpsc::Receiver<Option<PeerEvent>>,
+    mut events: mpsc::UnboundedReceiver<Option<PeerEvent>>,
     complete: oneshot::Sender<Result<(), StartError>>,
 ) {
     let (mut complete, mut event) = (Some(complete), None);
@@ -112,10 +111,10 @@ fn run(
             (Ok(()), Some(complete)) if follower.is_caught_up() => drop(complete.send(Ok(()))),
             (Ok(()), waiting) => complete = waiting,
         }
-        event = match events.recv_timeout(millis(follower.wake_at().saturating_sub(steady_ms()))) {
-            Ok(Some(event)) => Some(event),
-            Err(mpsc::RecvTimeoutError::Timeout) => None,
-            Ok(None) | Err(mpsc::RecvTimeoutError::Disconnected) => return,
+        let pause = millis(follower.wake_at().saturating_sub(steady_ms()));
+        event = match wait(pause, events.recv()).map(Option::flatten) {
+            Some(None) => return,
+            received => received.flatten(),
         };
     }
 }

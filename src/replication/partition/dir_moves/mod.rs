@@ -13,7 +13,6 @@ mod copy;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -22,6 +21,7 @@ use super::future_log::FutureLog;
 use super::local::Partition;
 use super::storage::Storage;
 use klog_base::with_causes;
+use klog_os::sync::Mutex;
 
 /// The most bytes that are copied in one step.
 const CHUNK: usize = 1 << 20;

@@ -147,8 +147,7 @@ impl Partitions {
             })
             .collect();
         // After a crash, opening a log checks it. Several disks and cores do this in parallel.
-        let workers =
-            std::thread::available_parallelism().map_or(1, usize::from).max(self.dirs.len());
+        let workers = klog_os::thread::processors().max(self.dirs.len());
         let opened = in_parallel(workers, &to_open, |(partial, at)| {
             self.open_one(image, partial.topic, *at, partial.config.clone())
         });

@@ -1,12 +1,11 @@
 //! Closes the replicas of deleted topics, and those that were moved to other brokers.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::{Partitions, Slot, TopicLogs};
 use crate::local::Partition;
-use klog_base::{PartitionIndex, TopicPartition};
+use klog_base::{HashMap, PartitionIndex, TopicPartition};
 use klog_image::Image;
 
 impl Partitions {
@@ -34,7 +33,7 @@ impl Partitions {
     }
 
     pub(super) fn delete(&self, topics: &[Arc<TopicLogs>], image: &Image, now: i64) {
-        let mut folders: HashMap<usize, Vec<(TopicPartition, i64)>> = HashMap::new();
+        let mut folders: HashMap<usize, Vec<(TopicPartition, i64)>> = HashMap::default();
         let mut waiting = Vec::new();
         for topic in topics {
             self.by_name.write().remove(&topic.name);

@@ -1,18 +1,16 @@
 //! The high watermarks of replicated partitions, stored in Kafka's `replication-offset-checkpoint`.
 //! After a restart a replica knows from there which of its records are committed.
 
-use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
-
 use super::Partitions;
 use crate::local::Partition;
-use klog_base::{Offset, TopicPartition, with_causes};
+use klog_base::{HashMap, HashSet, Offset, TopicPartition, with_causes};
 use klog_log::file_names::REPLICATION_CHECKPOINT;
 use klog_log::{Checkpoint, LogDir, PartitionOffsets, read_offsets, write_offsets};
 use klog_os::Disk;
+use klog_os::sync::Mutex;
 
 /// The stored high watermarks.
 #[derive(Debug, Default)]
@@ -27,7 +25,7 @@ impl HighWatermarks {
     /// Reads the checkpoints of the directories. One that is missing or damaged costs only time: the
     /// leader tells the high watermark.
     pub fn read(disk: &dyn Disk, dirs: &[Arc<LogDir>]) -> HighWatermarks {
-        let mut found = HashMap::new();
+        let mut found = HashMap::default();
         for dir in dirs {
             match read_offsets(disk, &path(dir)) {
                 Ok(Checkpoint::Read(offsets)) => found.extend(offsets),

@@ -15,12 +15,10 @@ mod tiered_topic;
 mod trash;
 mod unopened;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-
-use parking_lot::{Mutex, RwLock};
 
 pub use self::append::Appended;
 pub use self::apply_image::RoleChange;
@@ -31,10 +29,11 @@ use self::recovery_totals::RecoveryTotals;
 use self::trash::Trash;
 use super::damaged_segment::DamagedSegments;
 use super::local::Partition;
-use klog_base::{TopicId, TopicName, TopicPartition};
+use klog_base::{HashMap, HashSet, TopicId, TopicName, TopicPartition};
 use klog_config::TopicConfig;
 use klog_image::Image;
 use klog_log::{FutureFolder, LogDir, PartitionFolder, StorageError};
+use klog_os::sync::{Mutex, RwLock};
 use klog_replica::Unopened;
 
 /// A partition of a topic on this node.
@@ -126,8 +125,8 @@ impl Partitions {
         replication: Replication,
         high_watermarks: Option<HighWatermarks>,
     ) -> Result<Partitions, StorageError> {
-        let mut found_folders: HashMap<TopicPartition, Folders> = HashMap::new();
-        let (mut found_futures, mut trash) = (Vec::new(), Trash::new());
+        let mut found_folders: HashMap<TopicPartition, Folders> = HashMap::default();
+        let (mut found_futures, mut trash) = (Vec::new(), Trash::default());
         for (at, dir) in dirs.iter().enumerate() {
             dir.reserve().release();
             for PartitionFolder { partition, topic_id } in dir.partitions()? {

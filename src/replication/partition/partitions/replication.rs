@@ -1,6 +1,5 @@
 //! Replicas on other brokers: who may be in sync, and which changes leaders ask the controller for.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -8,7 +7,7 @@ use tokio::sync::mpsc;
 
 use super::Partitions;
 use crate::local::Partition;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashMap};
 use klog_image::{Image, ReplicaDir};
 use klog_os::steady_ms;
 use klog_replica::{IsrChange, Replica, ReplicaFetch, ReplicationLimits};

@@ -1,12 +1,12 @@
 //! Keeps the folders of deleted topics while the metadata have them in the trash, and brings them
 //! back with their topic.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Partitions;
 use crate::local::Partition;
-use klog_base::{Millis, PartitionIndex, TopicId, TopicPartition, with_causes};
+use klog_base::{HashMap, Millis, PartitionIndex, TopicId, TopicPartition, with_causes};
 use klog_image::{Image, Topic};
 use klog_log::{LogOffsets, TrashFolder};
 use klog_replica::Cause;

@@ -10,31 +10,27 @@ mod leader;
 mod reads;
 mod worker;
 
-use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
-use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{Notify, OnceCell, Semaphore, watch};
 use tokio::time::Instant;
 
 pub use self::reads::RemoteOffset;
 use super::local::Partition;
 use super::partitions::{Partitions, Slot};
-use klog_base::{Counter, LeaderEpoch, Millis, Offset};
+use klog_base::{Counter, HashSet, LeaderEpoch, Millis, Offset};
 use klog_config::{BrokerConfig, RemoteConfig, Topology};
 use klog_image::Image;
 use klog_log::{Log, StorageError};
-use klog_os::{Os, Tasks};
+use klog_os::sync::Mutex;
+use klog_os::{LowPriorityPool, Os, Tasks};
 use klog_remote::catalog::{cluster_folder, topic_folder};
 use klog_remote::{
     Archive, Branch, Lineage, Manifest, Pages, Reader, RemoteError, RemoteFolder, Token,
 };
 use klog_replica::ReplicationQuota;
 
-/// As that of the pool for heavy requests.
-const NICE: i32 = 5;
 /// Threads for the files of a folder that is the bucket. The allocator keeps memory for each.
 const BLOCKING_THREADS: usize = 4;
 /// Segments that are uploaded at once.
@@ -77,8 +73,7 @@ pub struct Tiering {
     os: Os,
     tasks: Tasks,
     partitions: Arc<Partitions>,
-    /// `None` only while it is dropped.
-    runtime: Option<Runtime>,
+    pool: LowPriorityPool,
     /// Set once the store has passed the check of its conditional writes.
     checked: OnceCell<()>,
     /// The id of the bucket in the newest metadata.
@@ -131,20 +126,14 @@ impl Tiering {
         owner: FolderOwner<'_>,
         partitions: Arc<Partitions>,
     ) -> std::io::Result<Arc<Tiering>> {
-        let threads = std::thread::available_parallelism().map_or(1, usize::from).min(4);
-        let runtime = Builder::new_multi_thread()
-            .worker_threads(threads)
-            .max_blocking_threads(BLOCKING_THREADS)
-            .thread_name("remote")
-            .on_thread_start(|| klog_os::platform::lower_thread_priority(NICE))
-            .enable_all()
-            .build()?;
+        let threads = klog_os::thread::processors().min(4);
+        let pool = LowPriorityPool::new("remote", threads, BLOCKING_THREADS)?;
         let quota = || Mutex::new(ReplicationQuota::new(QUOTA_WINDOWS.0, QUOTA_WINDOWS.1));
         let (FolderOwner::Own(cluster_id) | FolderOwner::Original(cluster_id)) = owner;
         Ok(Arc::new(Tiering {
             folder: cluster_folder(bucket, cluster_id),
             only_reads: matches!(owner, FolderOwner::Original(_)),
-            reader: Reader::new(config.remote.cache_bytes, runtime.handle()),
+            reader: Reader::new(config.remote.cache_bytes, pool.handle()),
             stats: TieringStats::default(),
             config: config.remote.clone(),
             started: os.clock.now(),
@@ -152,7 +141,7 @@ impl Tiering {
             os: os.clone(),
             tasks: tasks.clone(),
             partitions,
-            runtime: Some(runtime),
+            pool,
             checked: OnceCell::new(),
             bucket_id: watch::Sender::new(None),
             claim: OnceLock::new(),
@@ -167,7 +156,7 @@ impl Tiering {
 
     /// Runs a task on the threads for the store, until the node stops.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        let _entered = self.runtime.as_ref().map(Runtime::enter);
+        let _entered = self.pool.handle().enter();
         self.tasks.spawn(task);
     }
 
@@ -272,13 +261,6 @@ impl Tiering {
 
     fn find(self: &Arc<Tiering>, partition: &Arc<Partition>) -> Result<TieredReplica, RemoteError> {
         Ok(self.replica(partition, &self.tier(partition)?))
-    }
-}
-
-impl Drop for Tiering {
-    fn drop(&mut self) {
-        // A plain drop blocks, which an async context forbids.
-        self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
     }
 }
 

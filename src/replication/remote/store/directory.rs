@@ -5,7 +5,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -167,15 +167,15 @@ fn create_folder(root: &Path, folder: &Path) -> io::Result<()> {
 
 fn lock(folder: &Path) -> io::Result<File> {
     let file = klog_os::own_file().open(folder.join(LOCK))?;
-    let deadline = Instant::now() + LOCK_TIMEOUT;
+    let deadline = klog_os::Instant::now() + LOCK_TIMEOUT;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
             Err(TryLockError::Error(error)) => return Err(error),
-            Err(TryLockError::WouldBlock) if Instant::now() >= deadline => {
+            Err(TryLockError::WouldBlock) if klog_os::Instant::now() >= deadline => {
                 return Err(io::Error::other("another process holds the directory's lock"));
             }
-            Err(TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(2)),
+            Err(TryLockError::WouldBlock) => klog_os::thread::sleep(Duration::from_millis(2)),
         }
     }
 }

@@ -6,6 +6,7 @@ mod directory;
 #[cfg(feature = "s3")]
 mod s3;
 
+use std::cell::RefCell;
 use std::fmt::Debug;
 use std::sync::Arc;
 
@@ -66,12 +67,24 @@ pub trait Store: Send + Sync + Debug {
     fn switch_version_quoting(&self) {}
 }
 
+thread_local! {
+    static SIMULATED: RefCell<Option<Arc<dyn Store>>> = const { RefCell::new(None) };
+}
+
+/// Lets `store` hold all buckets of the simulation on this thread; `None` ends that.
+pub fn simulate_store(store: Option<Arc<dyn Store>>) {
+    SIMULATED.set(store);
+}
+
 /// The store that holds `url`. Sends no request.
 pub(super) fn open(
     url: &BucketUrl,
     config: &RemoteConfig,
     dialer: &Dialer,
 ) -> Result<Arc<dyn Store>, RemoteError> {
+    if let Some(store) = SIMULATED.with_borrow(Clone::clone) {
+        return Ok(store);
+    }
     match url.bucket() {
         None => Ok(Arc::new(directory::Directory::new(url))),
         #[cfg(feature = "s3")]

@@ -1,13 +1,13 @@
 //! The configs of topics, brokers and groups, with their values and sources.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use bytestring::ByteString;
 
 use super::api_error::ApiError;
-use klog_base::ErrorCode;
+use klog_base::{ErrorCode, HashSet};
 use klog_config::{
     BrokerConfig, GROUP_KEYS, KAFKA_BROKER_KEYS, Key, Kind, SECURITY_KEYS, Source, TOPIC_KEYS,
     TopicConfig, UNUSED_TOPIC_KEYS, Update, broker_key, kafka_broker_key, topic_key,
@@ -111,7 +111,7 @@ fn normal(kind: Kind, value: &str) -> Cow<'_, str> {
             _ => trimmed.into(),
         },
         Kind::List => {
-            let mut there = HashSet::new();
+            let mut there = HashSet::default();
             let items = trimmed.split(',').map(str::trim).filter(|item| there.insert(*item));
             items.collect::<Vec<_>>().join(",").into()
         }

@@ -1,7 +1,5 @@
 //! APIs of configs. The rights are checked before any value, because a value may name a file.
 
-use std::collections::HashMap;
-
 use super::{config_effects, trash};
 use crate::authorization::{
     Access, Checked, Guarded, Right, count_repetitions, repeated, take_refused, unless_repeated,
@@ -11,6 +9,7 @@ use crate::table::{
     DESCRIBE_GROUP_CONFIGS, DESCRIBE_TOPIC_CONFIGS, SEE_TOPIC,
 };
 use klog_auth::CLUSTER_NAME;
+use klog_base::HashMap;
 use klog_image::ResourceKind;
 use klog_wire::describe_configs::{
     DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResponse, DescribeConfigsResult,
@@ -85,7 +84,7 @@ macro_rules! alter {
                     (resource.resource_type, resource.resource_name.clone())
                 };
                 let repeated = repeated(self.resources.iter().map(key));
-                let mut messages = HashMap::new();
+                let mut messages = HashMap::default();
                 let refused = take_refused(&mut self.resources, |resource| {
                     let (right, name) = right(ALTER, resource.resource_type, &resource.resource_name);
                     let checked = access.check(right, name).and_then(|pass| {

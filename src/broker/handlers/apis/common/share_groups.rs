@@ -43,7 +43,7 @@ pub async fn initialize(node: &Arc<Node>, pending: PendingChange) -> Outcomes {
 pub(crate) fn to_its_end<T: Send + 'static>(
     work: impl Future<Output = Result<T, ConsumerGroupError>> + Send + 'static,
 ) -> impl Future<Output = Result<T, ConsumerGroupError>> {
-    let task = tokio::spawn(work);
+    let task = klog_os::spawn(work);
     async {
         task.await.map_err(|_| ConsumerGroupError::new(ErrorCode::CoordinatorNotAvailable, ""))?
     }
