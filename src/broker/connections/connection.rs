@@ -24,6 +24,7 @@ use klog_os::event_loops::Seat;
 use klog_os::{Deadline, StopSignal};
 use klog_wire::Request as _;
 use klog_wire::api_versions::ApiVersionsRequest;
+use klog_wire::list_offsets::ListOffsetsRequest;
 use klog_wire::produce::ProduceRequest;
 use klog_wire::sasl_authenticate::SaslAuthenticateRequest;
 
@@ -110,6 +111,9 @@ async fn receive(
         };
         if buffer.is_empty() {
             buffer = BytesMut::new();
+        }
+        if waits_for_earlier_requests(&bytes) && responses.settle().await.is_none() {
+            return;
         }
         let length = bytes.len();
         // A health check ends with its first request, and a move costs more than that request.
@@ -206,6 +210,12 @@ fn log_refused_login(server: &Server, connection: &Connection, reason: &str) {
     if let Some(suppressed) = server.log_limiter.allow() {
         tracing::info!(%peer, listener, reason, suppressed, "login refused");
     }
+}
+
+/// ListOffsets may not report an older end than the fetch before it. Java's consumer would compute
+/// a negative lag, and Kafka Streams stops a task at a lag of -1 until the partition grows.
+fn waits_for_earlier_requests(frame: &[u8]) -> bool {
+    frame.starts_with(&ListOffsetsRequest::API.key.to_be_bytes())
 }
 
 fn is_heavy(frame: &[u8]) -> bool {

@@ -128,8 +128,8 @@ impl<'a> Responses<'a> {
         })
     }
 
-    /// Runs `work` to its end. The connection's task waits only here, in [`Responses::while_open`]
-    /// and in [`Responses::finish`]: any other wait would hold back the responses.
+    /// Runs `work` to its end. The connection's task waits only here and in the next three
+    /// functions: any other wait would hold back the responses.
     pub(crate) fn beside<F: Future + Unpin>(
         &mut self,
         mut work: F,
@@ -160,6 +160,19 @@ impl<'a> Responses<'a> {
             }
             has_room = has_room || self.has_room();
             if has_room { Pin::new(&mut work).poll(context).map(Some) } else { Poll::Pending }
+        })
+    }
+
+    /// Waits until no response is pending. `None` if the connection fails or the server closes
+    /// first.
+    pub(crate) fn settle(&mut self) -> impl Future<Output = Option<()>> {
+        poll_fn(|context| {
+            self.advance(0, context);
+            if self.connection.is_none() || Pin::new(&mut self.stop).poll(context).is_ready() {
+                return Poll::Ready(None);
+            }
+            let is_pending = |queued: &Queued| matches!(queued.response, Response::Pending { .. });
+            if self.queue.iter().any(is_pending) { Poll::Pending } else { Poll::Ready(Some(())) }
         })
     }
 

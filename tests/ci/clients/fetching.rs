@@ -7,6 +7,7 @@ use klog::base::TopicId;
 use klog::record::{BatchBuilder, BatchOptions, Codec, split_batches};
 use klog::wire::api_versions::ApiVersionsRequest;
 use klog::wire::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData};
+use klog::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use klog::wire::metadata::MetadataRequest;
 
 use harness::broker::Broker;
@@ -20,6 +21,8 @@ const UNKNOWN_LEADER_EPOCH: i16 = 75;
 const UNKNOWN_TOPIC_ID: i16 = 100;
 /// A Fetch version with topic names.
 const FETCH: i16 = 11;
+/// A fetch without a response for this long counts as parked.
+const PARKED: Duration = Duration::from_millis(300);
 
 fn fetch(topic: &str, offset: i64, max_wait_ms: i32) -> FetchRequest {
     let partition =
@@ -58,6 +61,21 @@ fn responses_arrive_in_the_order_of_the_requests() {
     assert_eq!(answered, quick);
 }
 
+/// With an older end, Java's consumer computes a lag of -1, and a task of Kafka Streams stalls.
+#[test]
+fn end_offset_is_not_older_than_the_fetch_before_it() {
+    let (broker, mut raw, _) = broker_with("labels");
+    let partitions = vec![ListOffsetsPartition { timestamp: -1, ..Default::default() }];
+    let topic = ListOffsetsTopic { name: "labels".into(), partitions, ..Default::default() };
+    raw.send(FETCH, &fetch("labels", 0, 600_000));
+    raw.send(8, &ListOffsetsRequest { replica_id: -1, topics: vec![topic], ..Default::default() });
+    assert!(raw.is_silent_for(PARKED));
+    let produced = Raw::connect(broker.address()).produce("labels", &batch(&[b"a"]));
+    assert_eq!(produced.error_code, 0);
+    assert_eq!(first(&raw.receive::<FetchRequest>(FETCH).1).high_watermark, 1);
+    assert_eq!(raw.receive::<ListOffsetsRequest>(8).1.topics[0].partitions[0].offset, 1);
+}
+
 #[test]
 fn parked_fetch_ends_with_a_record_or_after_its_max_wait() {
     let (broker, mut raw, _) = broker_with("waiting");
@@ -69,7 +87,7 @@ fn parked_fetch_ends_with_a_record_or_after_its_max_wait() {
 
     // Longer than the test waits for a response.
     raw.send(FETCH, &fetch("waiting", 0, 600_000));
-    std::thread::sleep(Duration::from_millis(300));
+    assert!(raw.is_silent_for(PARKED));
     let produced = Raw::connect(broker.address()).produce("waiting", &batch(&[b"a", b"b"]));
     assert_eq!((produced.error_code, produced.base_offset), (0, 0));
     let (_, answer) = raw.receive::<FetchRequest>(FETCH);
@@ -84,7 +102,7 @@ fn fetch_waits_for_min_bytes() {
     raw.send(FETCH, &request);
     let mut producer = Raw::connect(broker.address());
     assert_eq!(producer.produce("bulk", &one).error_code, 0);
-    std::thread::sleep(Duration::from_millis(300));
+    assert!(raw.is_silent_for(PARKED));
     assert_eq!(producer.produce("bulk", &one).error_code, 0);
     let (_, answer) = raw.receive::<FetchRequest>(FETCH);
     assert_eq!(offsets(first(&answer)), Some((0, 1)));
