@@ -2,16 +2,12 @@
 //! served: it takes only its partition offline, and the log names the command that brings the
 //! partition back.
 
-use std::collections::hash_map::RandomState;
 use std::fs;
-use std::hash::BuildHasher;
 use std::path::{Path, PathBuf};
 
 use klog::record::{BatchOptions, BatchProducer};
 use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
 use klog::wire::metadata::MetadataResponseTopic;
-use rand::SeedableRng;
-use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use harness::broker::Broker;
@@ -19,6 +15,7 @@ use harness::checkout;
 use harness::clients::librdkafka::Admin;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch_of};
+use harness::seed;
 use harness::wait::until;
 
 const KAFKA_STORAGE_ERROR: i16 = 56;
@@ -116,11 +113,8 @@ const DIRECTORY_FILES: [&str; 3] =
 
 /// Returns all rows with `KLOG_LONG`, else a few random ones. Prints the seed; `KLOG_SEED` sets it.
 fn some<T>(mut rows: Vec<T>, few: usize) -> Vec<T> {
-    let given = std::env::var("KLOG_SEED").ok().map(|text| text.parse().expect("a number"));
-    let seed = given.unwrap_or_else(|| RandomState::new().hash_one("seed"));
-    println!("KLOG_SEED={seed}");
-    if std::env::var_os("KLOG_LONG").is_none() {
-        rows.shuffle(&mut StdRng::seed_from_u64(seed));
+    if !seed::is_long() {
+        rows.shuffle(&mut seed::chance());
         rows.truncate(few);
     }
     rows

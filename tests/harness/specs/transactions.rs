@@ -400,9 +400,7 @@ pub async fn cut_connections_break_no_transaction(address: &str) {
     let topic = topic(&direct, "cut-transactions", 2).await;
     let proxy = Proxy::to(address);
     let producer = producer(&proxy.client().await, "cut").await;
-    let seed = rand::random();
-    println!("seed {seed}");
-    let mut random = SmallRng::seed_from_u64(seed);
+    let mut random = SmallRng::seed_from_u64(crate::seed::seed());
     let mut wanted: [Vec<String>; 2] = Default::default();
     for round in 0..60 {
         producer.begin().unwrap();

@@ -10,16 +10,8 @@ impl Rng {
         Rng(seed)
     }
 
-    /// Uses the seed in KLOG_SEED, or a new one. Prints it, so that a failure can be repeated.
     pub fn seeded() -> Rng {
-        let given = std::env::var("KLOG_SEED").ok().and_then(|text| text.parse().ok());
-        let now = || {
-            let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-            since.unwrap().as_nanos() as u64
-        };
-        let seed = given.unwrap_or_else(now);
-        println!("KLOG_SEED={seed}");
-        Rng::new(seed)
+        Rng::new(harness::seed::seed())
     }
 
     pub fn next(&mut self) -> u64 {
