@@ -157,6 +157,7 @@ fn consumers_read_both_tiers_of_klog() {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn consumers_read_both_tiers_of_apache_kafka() {
     let (folder, jar) =
         (tempfile::tempdir().unwrap(), fetched("kafka-storage-4.4.0-test-fixtures.jar"));

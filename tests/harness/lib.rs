@@ -34,6 +34,7 @@ pub mod process;
 pub mod process_stats;
 pub mod proxy;
 pub mod raw;
+pub mod recording;
 pub mod records;
 pub mod registry;
 #[cfg(feature = "ci")]

@@ -40,6 +40,7 @@ async fn read(consumer: &Consumer, mut offsets: Range<i64>) {
 /// KIP-392: a leader sends no records to a consumer that has a replica in its own rack, but names that replica. While it is down, the
 /// leader serves the consumer again.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "campaign kafka"]
 async fn consumer_reads_from_the_replica_in_its_rack() {
     let mut cluster = two_brokers::start();
     let client = client_in("", &cluster.addresses).await;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::cluster::peer;
 use harness::checkout;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::history::{Promise, assert_none, check};
@@ -83,7 +84,7 @@ fn replicas_in(described: &[Value]) -> Vec<Vec<i64>> {
 }
 
 fn stopped_broker_is_reported(controller: Program) {
-    let programs = [Program::Klog, Program::Kafka, Program::Klog];
+    let programs = [Program::Klog, peer(), Program::Klog];
     let mut cluster = KafkaCluster::with(&[controller], &programs, &PROPERTIES);
     klog(&cluster, "topics create t -p 6 -r 2").text();
     let (lines, _) = until_status(&cluster, true);
@@ -114,6 +115,7 @@ fn stopped_broker_is_reported(controller: Program) {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn stopped_broker_is_reported_under_kafkas_controller() {
     stopped_broker_is_reported(Program::Kafka);
 }
@@ -125,7 +127,7 @@ fn stopped_broker_is_reported_under_klogs_controller() {
 
 /// While a producer writes, a topic spreads to a new broker, and then leaves another one.
 fn replicas_move(controller: Program) {
-    let programs = [Program::Klog, Program::Kafka, Program::Klog];
+    let programs = [Program::Klog, peer(), Program::Klog];
     let cluster = KafkaCluster::with(&[controller], &programs, &PROPERTIES);
     klog(&cluster, "topics create t -p 6 -r 1").text();
     klog(&cluster, "cluster move t --to 1").text();
@@ -159,6 +161,7 @@ fn replicas_move(controller: Program) {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn replicas_move_under_kafkas_controller() {
     replicas_move(Program::Kafka);
 }
@@ -170,7 +173,7 @@ fn replicas_move_under_klogs_controller() {
 
 #[test]
 fn move_is_cancelled() {
-    let cluster = KafkaCluster::of(1, &[Program::Kafka, Program::Klog], &PROPERTIES);
+    let cluster = KafkaCluster::with(&[peer()], &[peer(), Program::Klog], &PROPERTIES);
     klog(&cluster, "topics create t -p 1 -r 1").text();
     klog(&cluster, "cluster move t --to 1").text();
     let value = "x".repeat(1000) + "\n";
@@ -195,7 +198,7 @@ fn move_is_cancelled() {
 /// A controller leaves the quorum and comes back.
 #[test]
 fn voters_change() {
-    let programs = [Program::Kafka; 3];
+    let programs = [peer(); 3];
     let cluster = KafkaCluster::with(&programs, &[Program::Klog], &PROPERTIES);
     let roles = || {
         let readers = json(&cluster, "cluster quorum");
@@ -214,7 +217,7 @@ fn voters_change() {
         |text: &str| text.lines().find(|it| it.contains("CurrentVoters")).map(str::to_owned);
     let is_voter = || voters(&tool("--status")).is_some_and(|it| it.contains(&other.to_string()));
     assert!(!is_voter());
-    // Kafka's controllers know the addresses of each other.
+    // The controllers know the addresses of each other.
     json(&cluster, &format!("cluster quorum add {other}"));
     assert_eq!(roles()[other as usize - 101], "voter");
     assert!(is_voter());

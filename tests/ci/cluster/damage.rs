@@ -7,13 +7,13 @@ use bytes::Bytes;
 use klog::record::{Batch, split_batches};
 use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
 
+use crate::cluster::peer;
 use harness::checkout;
 use harness::cluster::kafka_cluster::{KafkaCluster, KafkaNode, Program};
 use harness::cluster::replicas::{batches, differences, segments};
 use harness::loads::cluster_load::PROPERTIES;
 use harness::process::run;
 use harness::raw::Raw;
-use harness::seed::is_long;
 
 const RECORDS: i64 = 9000;
 const PARTITIONS: i32 = 3;
@@ -107,8 +107,7 @@ fn are_same(replicas: &[(i32, Vec<Batch>)]) -> bool {
 #[test]
 fn reads_meet_no_damage_that_another_replica_can_repair() {
     let properties = [&PROPERTIES[..], &[("klog.scrub.bytes.per.second", "0")]].concat();
-    let others = if is_long() { [Program::Kafka; 2] } else { [Program::Klog; 2] };
-    let brokers = [Program::Klog, others[0], others[1]];
+    let brokers = [Program::Klog, peer(), peer()];
     let mut cluster = KafkaCluster::with(&[Program::Klog], &brokers, &properties);
     fill(&cluster);
     damage_first(&mut cluster);
@@ -161,7 +160,7 @@ fn forge(folder: &Path) {
 
 #[test]
 fn scrub_names_the_replica_with_other_records() {
-    let brokers = [Program::Klog, Program::Kafka, Program::Klog];
+    let brokers = [Program::Klog, peer(), Program::Klog];
     let mut cluster = KafkaCluster::with(&[Program::Klog], &brokers, &PROPERTIES);
     fill(&cluster);
     let scrub = |cluster: &KafkaCluster| {

@@ -8,6 +8,7 @@ use klog::wire::delete_records::{
 };
 use tempfile::TempDir;
 
+use crate::cluster::peer;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::peers::kafka_tool;
 use harness::raw::{Raw, batch};
@@ -26,7 +27,7 @@ fn delete(leader: &mut Raw, offset: i64, timeout_ms: i32) -> (i64, ErrorCode) {
 
 #[test]
 fn deletion_of_records_waits_for_the_followers() {
-    let mut cluster = KafkaCluster::of(1, &[Program::Klog, Program::Kafka], &[]);
+    let mut cluster = KafkaCluster::with(&[peer()], &[Program::Klog, peer()], &[]);
     let bootstrap = cluster.bootstrap();
     for ((topic, replicas), leader) in TOPICS.iter().zip(&cluster.brokers) {
         let create = ["--create", "--topic", topic, "--replica-assignment", replicas];

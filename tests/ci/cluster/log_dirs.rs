@@ -1,4 +1,4 @@
-//! Brokers with two log directories each, in a cluster under Apache Kafka's controllers.
+//! Brokers with two log directories each, in a cluster.
 
 use std::fs;
 use std::path::PathBuf;
@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use klog::base::TopicName;
 use klog::client::{Admin, Client, NewTopic};
 
+use crate::cluster::peer;
 use harness::cluster::kafka_cluster::{KafkaCluster, KafkaNode, Program, TWO_DIRS};
 use harness::cluster::loop_disk::LoopDisk;
 use harness::cluster::node_disk::put_on;
@@ -72,7 +73,7 @@ fn reassign(cluster: &KafkaCluster, topic: &str, replicas: &[i32], dirs: &[PathB
 
 #[test]
 fn reassignment_tool_moves_replicas_between_directories() {
-    let mut cluster = KafkaCluster::of(1, &[Program::Klog, Program::Klog], &PROPERTIES);
+    let mut cluster = KafkaCluster::with(&[peer()], &[Program::Klog, Program::Klog], &PROPERTIES);
     create(&cluster, "t", 1, 2);
     let load = ClientLoad::start(&cluster.bootstrap(), "t", 1, None);
     for _ in 0..2 {
@@ -112,7 +113,7 @@ fn reassignment_tool_moves_replicas_between_directories() {
 
 #[test]
 fn cordoned_broker_gets_no_new_replicas() {
-    let cluster = KafkaCluster::of(1, &[Program::Klog, Program::Klog], &PROPERTIES);
+    let cluster = KafkaCluster::with(&[peer()], &[Program::Klog, Program::Klog], &PROPERTIES);
     let broker = ["--entity-type", "brokers", "--entity-name", "1"];
     let cordon = ["--alter", "--add-config", "cordoned.log.dirs=*"];
     let bootstrap = cluster.bootstrap();
@@ -133,8 +134,8 @@ fn cordoned_broker_gets_no_new_replicas() {
 #[test]
 fn failed_directory_loses_only_its_leaders() {
     let Some(disk) = LoopDisk::new() else { return };
-    let programs = [Program::Klog, Program::Klog, Program::Kafka];
-    let mut cluster = KafkaCluster::of(1, &programs, &PROPERTIES);
+    let programs = [Program::Klog, Program::Klog, peer()];
+    let mut cluster = KafkaCluster::with(&[peer()], &programs, &PROPERTIES);
     put_on(&disk, &mut cluster.brokers[0], "more");
 
     create(&cluster, "t", 12, 3);

@@ -21,6 +21,7 @@ fn klog_is_two_of_three_controllers_through_faults() {
 
 /// Without directory ids and without voters in the log, as in clusters before Kafka 3.9.
 #[test]
+#[ignore = "campaign kafka"]
 fn klog_is_one_of_three_fixed_voters_through_faults() {
     run_quorum(&[KLOG, KAFKA, KAFKA], &[FIXED_VOTERS]);
 }

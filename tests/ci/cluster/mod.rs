@@ -11,3 +11,17 @@ mod secured;
 mod secured_cli;
 mod throttle;
 mod transactions;
+
+use harness::cluster::kafka_cluster::Program;
+use harness::seed::is_long;
+
+/// The program of a node that only accompanies the klog under test: Apache Kafka in a campaign, and
+/// otherwise klog, which starts much faster.
+pub fn peer() -> Program {
+    if is_long() { Program::Kafka } else { Program::Klog }
+}
+
+/// klog, and in a campaign also Apache Kafka.
+pub fn programs() -> Vec<Program> {
+    if is_long() { vec![Program::Klog, Program::Kafka] } else { vec![Program::Klog] }
+}

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::cluster::peer;
 use harness::cluster::kafka_cluster::{KafkaCluster, KafkaNode, Program};
 use harness::cluster::quorum_faults::with_snapshots;
 use harness::cluster::quorum_state::{describe, verify};
@@ -40,13 +41,13 @@ fn kafkas_tools_add_and_remove_controllers_under_klog() {
     assert_created(&verify(&mut cluster), &created);
 }
 
-/// Kafka founds the quorum, and klog joins by itself. With an empty disk, klog is another replica: it
+/// The peer founds the quorum, and klog joins by itself. With an empty disk, klog is another replica: it
 /// replaces its former self among the voters.
 #[test]
 fn klog_joins_by_itself_and_again_with_an_empty_disk() {
     let joins = ("controller.quorum.auto.join.enable", "true");
     let properties = [&with_snapshots()[..], &[joins]].concat();
-    let mut cluster = KafkaCluster::with(&[Program::Kafka], &[Program::Klog], &properties);
+    let mut cluster = KafkaCluster::with(&[peer()], &[Program::Klog], &properties);
     let topics = TopicLoad::start(&cluster.bootstrap());
     for _ in 0..2 {
         cluster.join_controller(Program::Klog);

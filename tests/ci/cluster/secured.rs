@@ -1,5 +1,6 @@
 //! klog and Apache Kafka in one cluster whose nodes reach each other only with TLS and a login.
 
+use crate::cluster::peer;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::cluster::node_links::{WITH_CERTIFICATES, WITH_LOGINS, WITH_TOKENS};
 use harness::history::{Promise, assert_none, check};
@@ -9,8 +10,8 @@ use harness::loads::load::{Target, read_all};
 const TOPIC: &str = "t";
 
 /// A leader fails, and its records are all there.
-fn records_are_replicated(controllers: &[Program], links: (&str, &str)) {
-    let brokers = [Program::Klog, Program::Kafka, Program::Klog];
+fn records_are_replicated(controllers: &[Program], other: Program, links: (&str, &str)) {
+    let brokers = [Program::Klog, other, Program::Klog];
     let properties = [links, ("leader.imbalance.check.interval.seconds", "1")];
     let mut cluster = KafkaCluster::with(controllers, &brokers, &properties);
     cluster.create_replicated(TOPIC, &[]);
@@ -27,15 +28,19 @@ fn records_are_replicated(controllers: &[Program], links: (&str, &str)) {
 
 #[test]
 fn nodes_log_in_to_each_other_over_tls() {
-    records_are_replicated(&[Program::Klog, Program::Kafka, Program::Klog], WITH_LOGINS);
+    records_are_replicated(
+        &[Program::Klog, Program::Kafka, Program::Klog],
+        Program::Kafka,
+        WITH_LOGINS,
+    );
 }
 
 #[test]
 fn nodes_log_in_to_each_other_with_tokens() {
-    records_are_replicated(&[Program::Klog], WITH_TOKENS);
+    records_are_replicated(&[Program::Klog], peer(), WITH_TOKENS);
 }
 
 #[test]
 fn nodes_know_each_other_by_their_certificates() {
-    records_are_replicated(&[Program::Klog], WITH_CERTIFICATES);
+    records_are_replicated(&[Program::Klog], peer(), WITH_CERTIFICATES);
 }

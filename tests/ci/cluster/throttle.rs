@@ -10,6 +10,7 @@ use klog::base::TopicName;
 use klog::client::{Client, Producer, ProducerConfig, ProducerRecord};
 use tempfile::TempDir;
 
+use crate::cluster::peer;
 use harness::assert_speed;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::peers::kafka_tool;
@@ -39,10 +40,10 @@ fn move_to(cluster: &KafkaCluster, broker: i32) -> Duration {
     let plan = format!("--reassignment-json-file {}", plan.display());
     let begun = Instant::now();
     tool(cluster, REASSIGN, &format!("{plan} --execute --throttle {RATE}"));
-    // The other broker is Apache Kafka. Without its throttle, only klog's is left.
+    // Without the peer's throttle, only that of the klog under test is left.
     let rates = "leader.replication.throttled.rate,follower.replication.throttled.rate";
-    let of_kafka = format!("--alter --entity-type brokers --entity-name 1 --delete-config {rates}");
-    tool(cluster, "org.apache.kafka.tools.ConfigCommand", &of_kafka);
+    let of_peer = format!("--alter --entity-type brokers --entity-name 1 --delete-config {rates}");
+    tool(cluster, "org.apache.kafka.tools.ConfigCommand", &of_peer);
     while !tool(cluster, REASSIGN, &format!("{plan} --verify")).contains("is completed") {
         assert!(begun.elapsed() < Duration::from_secs(60), "the partition moves");
     }
@@ -70,7 +71,7 @@ async fn longest_send(bootstrap: &str, done: &AtomicBool) -> Duration {
 
 #[test]
 fn throttled_reassignment_keeps_to_its_rate() {
-    let cluster = KafkaCluster::of(1, &[Program::Kafka, Program::Klog], &[]);
+    let cluster = KafkaCluster::with(&[peer()], &[peer(), Program::Klog], &[]);
     let create = format!("--create --topic {TOPIC} --replica-assignment 1");
     tool(&cluster, "org.apache.kafka.tools.TopicCommand", &create);
     let mut leader = Raw::connect(&cluster.brokers[0].address);
@@ -85,7 +86,7 @@ fn throttled_reassignment_keeps_to_its_rate() {
         move || runtime.block_on(longest_send(&bootstrap, &done))
     });
     let expected = Duration::from_secs((BATCHES * BATCH) as u64 / RATE);
-    for (what, broker) in [("from Kafka to klog", 2), ("from klog to Kafka", 1)] {
+    for (what, broker) in [("from the peer to klog", 2), ("from klog to the peer", 1)] {
         let took = move_to(&cluster, broker);
         println!("{what}: {took:?} for {} MB at {RATE} bytes/s", BATCHES * BATCH / 1_000_000);
         assert!(took > expected.mul_f32(0.8), "{what}: faster than the throttle, {took:?}");

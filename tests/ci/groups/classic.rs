@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use klog::wire::describe_groups::DescribeGroupsRequest;
 use klog::wire::heartbeat::HeartbeatRequest;
 use klog::wire::join_group::{JoinGroupRequest, JoinGroupRequestProtocol};
 use klog::wire::sync_group::SyncGroupRequest;
@@ -19,6 +20,7 @@ use harness::klog_only::{KlogOnly, klog_with};
 use harness::offsets::Commit;
 use harness::peers::{Printed, kafka_tool};
 use harness::raw::{Raw, batch};
+use harness::wait::until;
 
 pub const GROUPS: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 pub const CONSUMER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
@@ -336,7 +338,8 @@ fn paused_broker_keeps_members_whose_heartbeats_wait() {
     broker.thaw();
     assert_eq!(raw.receive::<HeartbeatRequest>(4).1.error_code, 0);
     // A member that sends nothing is gone after its session.
-    thread::sleep(Duration::from_secs(2));
+    let describe = DescribeGroupsRequest { groups: vec!["g".into()], ..Default::default() };
+    until("the session has expired", || raw.call(5, &describe).groups[0].members.is_empty());
     assert_eq!(raw.call(4, &heartbeat).error_code, 25);
 }
 

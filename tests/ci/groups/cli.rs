@@ -13,6 +13,7 @@ use harness::checkout;
 use harness::clients::librdkafka::{Admin, next_despite_errors};
 use harness::kcat::kcat;
 use harness::process::{Finished, run};
+use harness::seed::is_long;
 
 const SETTINGS: [(&str, &str); 5] = [
     ("group.initial.rebalance.delay.ms", "0"),
@@ -22,10 +23,12 @@ const SETTINGS: [(&str, &str); 5] = [
     ("group.consumer.assignment.interval.ms", "0"),
 ];
 
-/// Runs a check on the broker under test, and then on Apache Kafka.
+/// Runs a check on the broker under test, and in a campaign also on Apache Kafka.
 fn on_both(check: fn(&Broker)) {
     check(&Broker::with(&SETTINGS));
-    check(&Broker::kafka_with(&SETTINGS));
+    if is_long() {
+        check(&Broker::kafka_with(&SETTINGS));
+    }
 }
 
 fn run_klog(broker: &Broker, line: &str, input: &str) -> Finished {

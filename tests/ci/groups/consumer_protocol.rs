@@ -247,6 +247,7 @@ fn described(broker: &Broker, group: &str) -> (i32, BTreeMap<String, (i32, usize
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn mixed_group_survives_turns_between_kafka_and_klog() {
     let mut broker = Broker::kafka_with(&default_session_timeout());
     Admin::new(broker.address()).create("t", 4, &[]);

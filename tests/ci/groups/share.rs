@@ -68,6 +68,7 @@ fn clients_of_java_librdkafka_and_go_take_turns() {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn queue_moves_from_kafka_to_klog_and_back() {
     let mut broker = Broker::kafka_with(&QUICK);
     write(&broker, "t", 0..9);

@@ -11,6 +11,7 @@ use klog::wire::{Fields, Request};
 use super::share::{QUICK, klog};
 use harness::broker::Broker;
 use harness::raw::{Raw, batch};
+use harness::recording::{Answers, assert_same_as_kafka};
 use harness::wait::until;
 
 pub fn fetch(group: &str, topic_id: TopicId, share_session_epoch: i32) -> ShareFetchRequest {
@@ -66,13 +67,13 @@ pub fn join(group: &str, topic: &str) -> ShareGroupHeartbeatRequest {
     }
 }
 
-fn code<R: Request>(raw: &mut Raw, version: i16, request: &R) -> i16 {
+fn code<R: Request>(raw: &mut Raw, version: i16, request: &R) -> String {
     let mut highest = 0;
     raw.call(version, request).error_codes(&mut |code| highest = highest.max(code));
-    highest
+    format!("error {highest}")
 }
 
-fn answers(broker: &Broker) -> Vec<String> {
+fn answers(broker: &Broker) -> Answers {
     let (mut raw, mut answers) = (Raw::connect(broker.address()), Vec::new());
     let id = raw.make_topic("t");
     raw.produce("t", &batch(&[b"x".as_slice(); 60]));
@@ -91,9 +92,9 @@ fn answers(broker: &Broker) -> Vec<String> {
         ("join", joining.clone()),
         ("future epoch", ShareGroupHeartbeatRequest { member_epoch: 99, ..joining.clone() }),
     ] {
-        answers.push(format!("{what}: {}", code(&mut raw, 1, &request)));
+        answers.push((format!("ShareGroupHeartbeat, {what}"), code(&mut raw, 1, &request)));
     }
-    answers.push(format!("no session: {}", code(&mut raw, 2, &fetch("g", id, 1))));
+    answers.push(("ShareFetch, no session".into(), code(&mut raw, 2, &fetch("g", id, 1))));
     let mut epochs = 0..;
     let mut next = || fetch("g", id, epochs.next().unwrap());
     let acquire = |raw: &mut Raw, next: &mut dyn FnMut() -> ShareFetchRequest| {
@@ -111,7 +112,7 @@ fn answers(broker: &Broker) -> Vec<String> {
             )))
         )
     };
-    answers.push(acquire(&mut raw, &mut next));
+    answers.push(("ShareFetch, first".into(), acquire(&mut raw, &mut next)));
     let all: [&[(i64, i64, &[i8])]; 9] = [
         &[(3, 2, &[1])],
         &[(1, 3, &[1, 1])],
@@ -124,20 +125,19 @@ fn answers(broker: &Broker) -> Vec<String> {
         &[(1, 1, &[2])],
     ];
     for batches in all {
-        answers.push(format!("{batches:?}: {}", code(&mut raw, 2, &acknowledge(&next(), batches))));
+        let answer = code(&mut raw, 2, &acknowledge(&next(), batches));
+        answers.push((format!("ShareAcknowledge, {batches:?}"), answer));
     }
-    answers.push(acquire(&mut raw, &mut next));
-    for epoch in [99, 0, -1, -1] {
-        answers.push(format!(
-            "epoch {epoch}: {}",
-            code(&mut raw, 2, &acknowledge(&fetch("g", id, epoch), &[(1, 1, &[1])]))
-        ));
+    answers.push(("ShareFetch, after acknowledgements".into(), acquire(&mut raw, &mut next)));
+    for (what, epoch) in [("future epoch", 99), ("epoch 0", 0), ("closing", -1), ("closed", -1)] {
+        let answer = code(&mut raw, 2, &acknowledge(&fetch("g", id, epoch), &[(1, 1, &[1])]));
+        answers.push((format!("ShareAcknowledge, {what}"), answer));
     }
     answers
 }
 
 #[test]
 fn members_get_the_same_answers_as_from_kafka() {
-    let kafka = std::thread::spawn(|| answers(&Broker::kafka_with(&QUICK)));
-    assert_eq!(answers(&Broker::klog(None, &QUICK)), kafka.join().unwrap());
+    let klogs = answers(&Broker::klog(None, &QUICK));
+    assert_same_as_kafka("share-groups", klogs, || answers(&Broker::kafka_with(&QUICK)));
 }

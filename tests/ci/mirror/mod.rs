@@ -39,6 +39,7 @@ fn records_and_groups_travel_to_and_from_apache_kafka() {
 
 /// Apache Kafka also shows that Java accepts the certificates of `klog init`.
 #[test]
+#[ignore = "campaign kafka"]
 fn few_rights_suffice_on_a_secured_apache_kafka() {
     let home = tempfile::tempdir().expect("a folder");
     klog_in(home.path(), "init --peers 127.0.0.1 --to admin", "").output();

@@ -53,7 +53,7 @@ impl<'a> Trial<'a> {
     fn new(seed: u64, source: &'a Side, target: &'a Side) -> Trial<'a> {
         let mut random = StdRng::seed_from_u64(seed);
         let (uses_folder, has_foreign_schema) = (random.random_bool(0.4), random.random_bool(0.2));
-        let sees = [source, target].map(|side| random.random_bool(0.75) || !side.is_own());
+        let sees = [(); 2].map(|()| random.random_bool(0.75));
         let (prefix, sees_configs) = (format!("mirror{seed}"), sees == [true; 2]);
         let registries = [(); 2].map(|()| RegistryNode::start());
         let mut trial = Trial {
@@ -88,20 +88,15 @@ impl<'a> Trial<'a> {
         let (retention, size) =
             (self.pick(&[-1, DAY_MS, 90 * DAY_MS]), self.pick(&[60_000, 3_000_000]));
         let compacts = self.random.random_bool(0.3) && at == 1 && self.sees_configs;
-        if side.is_own() {
-            let (prefix, policy) = (&self.prefix, if compacts { "compact" } else { "delete" });
-            let defaults = format!("-c log.retention.ms={retention} -c message.max.bytes={size}");
-            side.change(&format!("cluster configs {defaults} -c log.cleanup.policy={policy}"), "");
-            let allow = |rule: String| {
-                side.change(&format!("acls create --allow User:eve --do {rule}"), "")
-            };
-            let more = if sees_configs { ",describe-configs" } else { "" };
-            allow(format!("read --on group:{prefix}-*"));
-            allow(format!("write --on transactional-id:klog-mirror-{prefix}"));
-            allow(format!(
-                "{rights}{more} --on topic:{prefix}-* --on topic:__klog_mirror-{prefix}"
-            ));
-        }
+        let (prefix, policy) = (&self.prefix, if compacts { "compact" } else { "delete" });
+        let defaults = format!("-c log.retention.ms={retention} -c message.max.bytes={size}");
+        side.change(&format!("cluster configs {defaults} -c log.cleanup.policy={policy}"), "");
+        let allow =
+            |rule: String| side.change(&format!("acls create --allow User:eve --do {rule}"), "");
+        let more = if sees_configs { ",describe-configs" } else { "" };
+        allow(format!("read --on group:{prefix}-*"));
+        allow(format!("write --on transactional-id:klog-mirror-{prefix}"));
+        allow(format!("{rights}{more} --on topic:{prefix}-* --on topic:__klog_mirror-{prefix}"));
     }
 
     fn register(&mut self, at: usize, topic: &str) -> u8 {
@@ -360,27 +355,24 @@ fn lasting<'a>(topic: &Topic, all: &'a [Record], partition: i32) -> Vec<&'a Reco
         .collect()
 }
 
-/// `KLOG_SEED`, or `count` random seeds in the campaign, or else the `fixed` ones.
-fn seeds(count: usize, fixed: &[u64]) -> impl Iterator<Item = u64> {
-    let all = match std::env::var("KLOG_SEED") {
-        Ok(seed) => vec![seed.parse().expect("a number")],
-        Err(_) if is_long() => Vec::from_iter((u64::from(rand::random::<u32>())..).take(count)),
-        Err(_) => fixed.to_vec(),
-    };
-    all.into_iter().inspect(|seed| println!("KLOG_SEED={seed}"))
+/// `long` seeds in the campaign, or else a `few`.
+fn seeds(long: u64, few: u64) -> impl Iterator<Item = u64> {
+    let all = harness::seed::seeds(if is_long() { long } else { few });
+    all.inspect(|seed| println!("KLOG_SEED={seed}"))
 }
 
 #[test]
 fn verified_copy_equals_its_source() {
-    for seed in seeds(30, &[1, 2]) {
+    for seed in seeds(30, 2) {
         Trial::new(seed, &Side::klog(), &Side::klog()).run();
     }
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn verified_copy_equals_its_source_with_apache_kafka() {
-    let kafka = if is_long() { Side::kafka() } else { Side::shared_kafka() };
-    for seed in seeds(12, &[3]) {
+    let kafka = Side::kafka();
+    for seed in seeds(12, 1) {
         let own = Side::klog();
         let (source, target) = if seed % 2 == 0 { (&kafka, &own) } else { (&own, &kafka) };
         Trial::new(seed, source, target).run();

@@ -5,7 +5,6 @@ use harness::clients::librdkafka::{self, MustDeliver};
 use harness::mirror::{QUICK, command, json_lines};
 use harness::process::{Finished, run};
 use harness::records::Record;
-use harness::shared_kafka;
 use harness::wait::{PATIENCE, until};
 use rdkafka::consumer::{BaseConsumer, Consumer as _};
 use rdkafka::producer::{Producer as _, ThreadedProducer};
@@ -26,8 +25,7 @@ const GUARDED: [(&str, &str); 8] = [
 
 pub struct Side {
     address: String,
-    /// `None` for the shared Apache Kafka, which has no logins and keeps its defaults.
-    broker: Option<Broker>,
+    _broker: Broker,
 }
 
 impl Side {
@@ -39,12 +37,8 @@ impl Side {
         Side::of(Broker::kafka_with(&[&GUARDED[..], &QUICK].concat()))
     }
 
-    pub fn shared_kafka() -> Side {
-        Side { address: shared_kafka::address().to_owned(), broker: None }.started()
-    }
-
     fn of(broker: Broker) -> Side {
-        Side { address: broker.address().to_owned(), broker: Some(broker) }.started()
+        Side { address: broker.address().to_owned(), _broker: broker }.started()
     }
 
     fn started(self) -> Side {
@@ -54,10 +48,6 @@ impl Side {
         self
     }
 
-    pub fn is_own(&self) -> bool {
-        self.broker.is_some()
-    }
-
     pub fn properties<'a>(&'a self, user: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         let login = [
             ("security.protocol", "SASL_PLAINTEXT"),
@@ -65,7 +55,7 @@ impl Side {
             ("sasl.username", user),
             ("sasl.password", user),
         ];
-        login.into_iter().filter(|_| self.is_own()).chain([("bootstrap.servers", &*self.address)])
+        login.into_iter().chain([("bootstrap.servers", &*self.address)])
     }
 
     /// Runs a command as the administrator.

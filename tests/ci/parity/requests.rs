@@ -5,7 +5,6 @@ mod test_broker;
 
 use std::fs;
 
-use cases::Answers;
 use klog::record::{Batch, BatchBuilder, BatchOptions, Codec, records};
 use klog::wire::fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData};
 use test_broker::TestBroker;
@@ -13,6 +12,7 @@ use test_broker::TestBroker;
 use harness::broker::Broker;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch, batch_of};
+use harness::recording::{Answers, assert_same_as_kafka};
 
 const NOT_LEADER_OR_FOLLOWER: i16 = 6;
 const MESSAGE_TOO_LARGE: i16 = 10;
@@ -30,13 +30,11 @@ fn fetch(raw: &mut Raw, version: i16, topic: &str, min_bytes: i32) -> PartitionD
     raw.call(version, &request).responses.remove(0).partitions.remove(0)
 }
 
-/// Starts both brokers, whatever is under test.
-#[test]
-fn responses_equal_those_of_apache_kafka() {
+/// Starts a broker, and asks all questions.
+fn answers(start: impl FnOnce(&[(&str, &str)]) -> Broker) -> Answers {
     let settings =
         [("offsets.topic.num.partitions", "1"), ("transaction.state.log.num.partitions", "1")];
-    let mut klog = TestBroker::new(Broker::klog(None, &settings));
-    let mut kafka = TestBroker::new(Broker::kafka_with(&settings));
+    let mut broker = TestBroker::new(start(&settings));
     let all: [fn(&mut TestBroker) -> Answers; 8] = [
         cases::produce,
         cases::fetch,
@@ -47,15 +45,13 @@ fn responses_equal_those_of_apache_kafka() {
         cases::cluster,
         cases::delete_records,
     ];
-    let mut different = String::new();
-    for ask in all {
-        for ((what, ours), (_, theirs)) in ask(&mut klog).into_iter().zip(ask(&mut kafka)) {
-            if ours != theirs {
-                different += &format!("{what}\n  klog:  {ours}\n  Kafka: {theirs}\n");
-            }
-        }
-    }
-    assert!(different.is_empty(), "{different}");
+    all.into_iter().flat_map(|ask| ask(&mut broker)).collect()
+}
+
+#[test]
+fn responses_equal_those_of_apache_kafka() {
+    let klogs = answers(|settings| Broker::klog(None, settings));
+    assert_same_as_kafka("requests", klogs, || answers(Broker::kafka_with));
 }
 
 #[test]

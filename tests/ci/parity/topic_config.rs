@@ -15,6 +15,7 @@ use klog::wire::list_config_resources::ListConfigResourcesRequest;
 
 use harness::broker::Broker;
 use harness::raw::{Raw, batch, batch_of};
+use harness::recording::{Answers, kafkas_answers};
 use harness::wait::{ensure, until};
 
 const TOPIC: i8 = 2;
@@ -387,6 +388,7 @@ fn message_size_and_connection_limits_change_at_run_time() {
 
 /// Stored configs that klog does not support or know never block other changes.
 #[test]
+#[ignore = "campaign kafka"]
 fn configs_kept_from_kafka_never_block_other_changes() {
     let mut broker = Broker::kafka();
     let mut raw = Raw::connect(broker.address());
@@ -428,38 +430,57 @@ fn configs_kept_from_kafka_never_block_other_changes() {
     }
 }
 
+/// Sets a few configs, and describes each key of a topic, a group and the broker.
+fn descriptions(broker: &Broker) -> Answers {
+    let raw = &mut Raw::connect(broker.address());
+    assert_eq!(create(raw, "t", &[("retention.bytes", "5")]), ErrorCode::None);
+    raw.make_topic("t");
+    let of_group = [("consumer.session.timeout.ms", "50000")];
+    assert_eq!(set(raw, (GROUP, "g"), &of_group), ErrorCode::None);
+    let of_all = [("log.segment.bytes", "2000000"), ("background.threads", "9")];
+    assert_eq!(set(raw, (BROKER, ALL), &of_all), ErrorCode::None);
+    assert_eq!(set(raw, (BROKER, "1"), &[("background.threads", "8")]), ErrorCode::None);
+    wait_for(raw, (BROKER, "1"), "background.threads", "8");
+    let mut answers = Answers::new();
+    for (kind, resource) in
+        [("topic", (TOPIC, "t")), ("group", (GROUP, "g")), ("broker", (BROKER, "1"))]
+    {
+        for (name, config) in describe(raw, resource) {
+            assert!(config.documentation.as_ref().is_some_and(|text| !text.is_empty()), "{name}");
+            let answer =
+                if OF_THE_MACHINE.contains(&&*name) { "varies".into() } else { summary(&config) };
+            answers.push((format!("{kind} {name}"), answer));
+        }
+    }
+    answers
+}
+
 /// The DescribeConfigs result for a key, without its documentation.
-#[derive(Debug, PartialEq)]
-struct DescribedConfig {
-    value: Option<String>,
-    kind: i8,
-    source: i8,
-    read_only: bool,
-    sensitive: bool,
-    synonyms: Vec<(String, Option<String>, i8)>,
+fn summary(config: &DescribeConfigsResourceResult) -> String {
+    let value = |value: Option<&str>| value.map_or("null".to_owned(), |text| format!("{text:?}"));
+    let mut text = format!(
+        "{} from {}, type {}{}{}",
+        value(config.value.as_deref()),
+        config.config_source,
+        config.config_type,
+        if config.read_only { ", read-only" } else { "" },
+        if config.is_sensitive { ", sensitive" } else { "" },
+    );
+    for synonym in &config.synonyms {
+        text += &format!(
+            "; {}={} from {}",
+            synonym.name,
+            value(synonym.value.as_deref()),
+            synonym.source
+        );
+    }
+    text
 }
 
-fn describe_configs(raw: &mut Raw, resource: (i8, &str)) -> BTreeMap<String, DescribedConfig> {
-    let configs = describe(raw, resource).into_iter();
-    let described = configs.map(|(name, config)| {
-        assert!(config.documentation.is_some_and(|text| !text.is_empty()), "{name}");
-        let synonyms = config.synonyms.into_iter().map(|synonym| {
-            (synonym.name.to_string(), synonym.value.map(|it| it.to_string()), synonym.source)
-        });
-        let config = DescribedConfig {
-            value: config.value.map(|value| value.to_string()),
-            kind: config.config_type,
-            source: config.config_source,
-            read_only: config.read_only,
-            sensitive: config.is_sensitive,
-            synonyms: synonyms.collect(),
-        };
-        (name, config)
-    });
-    described.collect()
-}
+/// Keys whose values are addresses and directories.
+const OF_THE_MACHINE: [&str; 4] =
+    ["advertised.listeners", "controller.quorum.bootstrap.servers", "listeners", "log.dirs"];
 
-const ADDRESS: &str = "the brokers have different addresses and directories";
 const NODE: &str = "Kafka has no default, and its file sets the role and the replicas of one node";
 const UNIT: &str = "klog names the value in effect, Kafka only that the key in ms is not set";
 const ON_PURPOSE: &str =
@@ -467,13 +488,9 @@ const ON_PURPOSE: &str =
 
 /// Intended differences in descriptions: the key and the reason.
 const DIFFERENCES: &[(&str, &str)] = &[
-    ("advertised.listeners", ADDRESS),
     ("controller.listener.names", NODE),
-    ("controller.quorum.bootstrap.servers", ADDRESS),
     ("flush.ms", ON_PURPOSE),
     ("listener.security.protocol.map", "klog changes its listeners at a start only"),
-    ("listeners", ADDRESS),
-    ("log.dirs", ADDRESS),
     ("log.flush.interval.ms", ON_PURPOSE),
     ("log.flush.offset.checkpoint.interval.ms", ON_PURPOSE),
     ("log.initial.task.delay.ms", "it is described where it is set, as for the tests' Kafka"),
@@ -498,42 +515,22 @@ const DIFFERENCES: &[(&str, &str)] = &[
 
 #[test]
 fn configs_are_described_as_by_kafka() {
-    let (broker, kafka) = (Broker::start(), Broker::kafka());
-    let (mut ours, mut theirs) = (Raw::connect(broker.address()), Raw::connect(kafka.address()));
+    let broker = Broker::start();
+    let ours = BTreeMap::from_iter(descriptions(&broker));
+    let theirs = kafkas_answers("configs", || descriptions(&Broker::kafka()));
     let mut wrong = Vec::new();
     let mut differing = BTreeSet::new();
-    for raw in [&mut ours, &mut theirs] {
-        assert_eq!(create(raw, "t", &[("retention.bytes", "5")]), ErrorCode::None);
-        raw.make_topic("t");
-        assert_eq!(
-            set(raw, (GROUP, "g"), &[("consumer.session.timeout.ms", "50000")]),
-            ErrorCode::None
-        );
-        let of_all = [("log.segment.bytes", "2000000"), ("background.threads", "9")];
-        assert_eq!(set(raw, (BROKER, ALL), &of_all), ErrorCode::None);
-        assert_eq!(set(raw, (BROKER, "1"), &[("background.threads", "8")]), ErrorCode::None);
-        wait_for(raw, (BROKER, "1"), "background.threads", "8");
-    }
-    for resource in [(TOPIC, "t"), (GROUP, "g"), (BROKER, "1")] {
-        let (ours, mut theirs) =
-            (describe_configs(&mut ours, resource), describe_configs(&mut theirs, resource));
-        for (name, our) in ours {
-            let their = theirs.remove(&name);
-            if Some(&our) != their.as_ref() && !name.starts_with("klog.") {
-                differing.insert(name.clone());
-                if !DIFFERENCES.iter().any(|(key, _)| *key == name) {
-                    wrong.push(format!("{name}\n  klog:  {our:?}\n  Kafka: {their:?}"));
-                }
-            }
-        }
-        for name in theirs.into_keys() {
-            if !DIFFERENCES.iter().any(|(key, _)| *key == name) {
-                wrong.push(format!("{name}: klog does not describe it"));
-            }
+    for question in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
+        let (_, name) = question.split_once(' ').expect("a kind and a key");
+        let [our, their] = [&ours, &theirs].map(|side| side.get(question));
+        if our != their && !name.starts_with("klog.") {
             differing.insert(name);
+            if !DIFFERENCES.iter().any(|(key, _)| *key == name) {
+                wrong.push(format!("{question}\n  klog:  {our:?}\n  Kafka: {their:?}"));
+            }
         }
     }
-    let stale = DIFFERENCES.iter().filter(|(key, _)| broker.is_klog() && !differing.contains(*key));
+    let stale = DIFFERENCES.iter().filter(|(key, _)| broker.is_klog() && !differing.contains(key));
     wrong.extend(stale.map(|(key, _)| format!("{key} is described as by Kafka")));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

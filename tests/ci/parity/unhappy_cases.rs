@@ -2,7 +2,6 @@
 //! situations where requests fail. Compares the whole responses.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 
 use klog::base::TopicId;
 use klog::wire::Type;
@@ -18,6 +17,7 @@ use serde_json::Value;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::raw::any_api::{AnyApi, Fill, Place};
 use harness::raw::{Raw, batch};
+use harness::recording::{Answers, assert_same_as_kafka};
 use harness::wait::until;
 
 /// Topics with their replicas and `min.insync.replicas`. Broker 3 is stopped.
@@ -351,18 +351,14 @@ fn leave_unfinished(raw: &mut Raw) -> (i64, i16) {
     (producer_id, producer_epoch)
 }
 
-#[test]
-fn failures_on_three_brokers_equal_those_of_apache_kafka() {
-    let [mut klog, mut kafka] = [Program::Klog, Program::Kafka].map(Side::start);
-    let apis = AnyApi::offered(&mut Raw::connect(&klog.cluster.brokers[0].address));
-    let mut differences = String::new();
+/// Asks a cluster the APIs and versions that klog offers.
+fn answers(mut side: Side, apis: &[(AnyApi, [i16; 2])]) -> Answers {
+    let mut answers = Answers::new();
     for situation in &SITUATIONS {
-        for side in
-            [&mut klog, &mut kafka].into_iter().filter(|_| situation.transaction == UNFINISHED)
-        {
+        if situation.transaction == UNFINISHED {
             side.producer = leave_unfinished(&mut Raw::connect(&side.cluster.brokers[0].address));
         }
-        for (api, versions) in &apis {
+        for (api, versions) in apis {
             let would_succeed = situation.topic != "missing" && situation.mentions == 1;
             let is_intended =
                 INTENDED.iter().any(|it| it.0 == api.api.name && situation.name.contains(it.1));
@@ -370,17 +366,18 @@ fn failures_on_three_brokers_equal_those_of_apache_kafka() {
                 continue;
             }
             for version in BTreeSet::from(*versions) {
-                let [ours, theirs] = [&klog, &kafka].map(|side| side.ask(api, version, situation));
-                if ours != theirs {
-                    let (what, name) = (situation.name, api.api.name);
-                    writeln!(
-                        differences,
-                        "{name} v{version}, {what}\n  klog:  {ours}\n  Kafka: {theirs}"
-                    )
-                    .unwrap();
-                }
+                let question = format!("{} v{version}, {}", api.api.name, situation.name);
+                answers.push((question, side.ask(api, version, situation)));
             }
         }
     }
-    assert!(differences.is_empty(), "{differences}");
+    answers
+}
+
+#[test]
+fn failures_on_three_brokers_equal_those_of_apache_kafka() {
+    let klog = Side::start(Program::Klog);
+    let apis = AnyApi::offered(&mut Raw::connect(&klog.cluster.brokers[0].address));
+    let ask_kafka = || answers(Side::start(Program::Kafka), &apis);
+    assert_same_as_kafka("failures", answers(klog, &apis), ask_kafka);
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tempfile::{NamedTempFile, TempDir};
 
+use crate::cluster::{peer, programs};
 use crate::security::listener_tls::certificates;
 use crate::security::logins::{Guarded, PASSWORD};
 use harness::checkout;
@@ -217,8 +218,8 @@ fn every_broker_of_a_cluster_accepts_a_token() {
     .map(|(key, value)| (key, value.to_owned()));
     let settings: Vec<(&str, &str)> =
         settings.iter().map(|(key, value)| (*key, &**value)).collect();
-    for controller in [Program::Klog, Program::Kafka] {
-        let brokers = [Program::Klog, Program::Kafka, Program::Klog];
+    for controller in programs() {
+        let brokers = [Program::Klog, peer(), Program::Klog];
         let cluster = KafkaCluster::with(&[controller], &brokers, &settings);
         cluster.create_replicated("greetings", &[]);
         let node = java_client(files.path(), "PLAIN", &login);

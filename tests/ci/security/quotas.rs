@@ -18,7 +18,8 @@ use harness::local_cluster::LocalCluster;
 use harness::peers::kafka_tool;
 use harness::process::{Running, run};
 use harness::raw::{PRODUCE, Raw, batch, produce_request};
-use harness::wait::within;
+use harness::seed::is_long;
+use harness::wait::{until, within};
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 /// With one window, no client may begin with a burst.
@@ -30,7 +31,10 @@ const THROTTLING_QUOTA_EXCEEDED: i16 = 89;
 /// Sets quotas. A broker of Kafka learns of them a moment later.
 fn set(address: &str, entity: &str, quota: &str) {
     configs(address, &format!("--alter {entity} --add-config {quota}")).ok();
-    thread::sleep(Duration::from_millis(500));
+    let key = quota.split('=').next().expect("a key");
+    until("the broker knows the quota", || {
+        configs(address, &format!("--describe {entity}")).ok().contains(key)
+    });
 }
 
 /// Checks a rate in bytes per second. A busy machine may slow the client further.
@@ -139,15 +143,17 @@ fn pauses(broker: &Broker) -> (Vec<i32>, Duration) {
 
 #[test]
 fn producer_pauses_as_long_as_with_apache_kafka() {
-    let (klog, klog_served_after) = pauses(&Broker::klog(None, &[]));
-    let (kafka, _) = pauses(&Broker::kafka());
-    // 1.2 MB at 0.1 MB/s take 12 s, of which 10 s are free.
-    assert_eq!((&klog[..2], &kafka[..2]), (&[0, 0][..], &[0, 0][..]));
-    for pause_ms in [klog[2], kafka[2]] {
-        assert!((1000..=2010).contains(&pause_ms), "klog {klog:?}, Apache Kafka {kafka:?}");
-    }
+    let assert_usual = |pauses: &[i32]| {
+        // 1.2 MB at 0.1 MB/s take 12 s, of which 10 s are free.
+        assert!(pauses[..2] == [0, 0] && (1000..=2010).contains(&pauses[2]), "{pauses:?}");
+    };
+    let (klog, served_after) = pauses(&Broker::klog(None, &[]));
+    assert_usual(&klog);
     let pause = Duration::from_millis(klog[2].unsigned_abs().into());
-    assert!(klog_served_after + Duration::from_millis(50) >= pause, "{klog_served_after:?}");
+    assert!(served_after + Duration::from_millis(50) >= pause, "{served_after:?}");
+    if is_long() {
+        assert_usual(&pauses(&Broker::kafka()).0);
+    }
 }
 
 #[test]
@@ -255,8 +261,8 @@ fn address_with_too_many_new_connections_is_disconnected() {
     assert!(connect(), "the first connection is served");
     assert!((0..10).any(|_| !connect()), "ten more connections at once are served");
     assert_speed!(greet(broker.address()) < Duration::from_secs(5), "another address waits");
-    thread::sleep(Duration::from_secs(3));
-    assert!(connect(), "the address is disconnected forever");
+    // Each attempt counts, so they stay below the rate.
+    within(DEADLINE).every(Duration::from_secs(1)).until("the address is served again", connect);
 }
 
 #[test]

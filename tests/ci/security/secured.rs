@@ -1,4 +1,4 @@
-//! klog's commands and client against Apache Kafka with TLS and SASL.
+//! klog's commands and client against a node with TLS and SASL: Apache Kafka in a campaign.
 
 use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -18,6 +18,7 @@ use harness::node_process::NodeProcess;
 use harness::peers;
 use harness::ports::free_address;
 use harness::process::{Finished, run};
+use harness::seed::is_long;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 const LISTENERS: [&str; 6] = ["PLAINTEXT", "SSL", "SASL_SSL", "SASL_PLAINTEXT", "MTLS", "TOKENS"];
@@ -33,7 +34,7 @@ struct Secured {
     addresses: Vec<String>,
 }
 
-/// The node that all tests share; the last one ends it.
+/// The node that all tests share: klog, or Apache Kafka in a campaign. The last test ends it.
 fn secured() -> Arc<Secured> {
     static SHARED: Mutex<Weak<Secured>> = Mutex::new(Weak::new());
     let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
@@ -91,9 +92,9 @@ impl Secured {
             format.args(["--add-scram", &user]);
         }
         run(&mut format, b"", DEADLINE).output();
-        let mut kafka = peers::java();
-        kafka.arg("kafka.Kafka").arg(&path);
-        let mut process = NodeProcess::logging(&mut kafka, &home.path().join("log"));
+        let mut node = if is_long() { peers::java() } else { checkout::klog() };
+        node.args(if is_long() { &["kafka.Kafka"][..] } else { &["serve", "--config"] }).arg(&path);
+        let mut process = NodeProcess::logging(&mut node, &home.path().join("log"));
         addresses.iter().for_each(|address| process.until_listening(address));
         Secured { _process: process, home, addresses: addresses.into() }
     }
@@ -169,8 +170,9 @@ fn refusals_name_the_cause_and_the_property() {
     let node = secured();
     let sasl = "security.protocol=SASL_PLAINTEXT sasl.username=alice sasl.password=hunter2";
     let tls = "security.protocol=SSL ssl.ca.location=ca.pem";
+    let sign_of_tls = if is_long() { "it answers in TLS" } else { "if the listener has TLS" };
     for (listener, properties, cause, hint) in [
-        ("SSL", "", "it answers in TLS", "security.protocol=SSL"),
+        ("SSL", "", sign_of_tls, "security.protocol=SSL"),
         ("SASL_PLAINTEXT", "", "closed it at the first request", "=SASL_PLAINTEXT"),
         ("PLAINTEXT", tls, "during the TLS handshake", "security.protocol=PLAINTEXT"),
         ("SSL", "security.protocol=SSL", "issued by CN=Test CA", "ssl.ca.location"),
@@ -255,6 +257,7 @@ async fn login_is_renewed_on_the_open_connection() {
 }
 
 #[tokio::test]
+#[ignore = "campaign kafka"]
 async fn apache_kafka_accepts_the_tokens_of_klogs_client() {
     outlive_three_tokens(secured().address("TOKENS")).await;
 }

@@ -125,6 +125,7 @@ fn last_values_survive_compaction_and_kill_9() {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn kafka_continues_with_a_log_that_klog_compacted() {
     let mut broker = Broker::kafka_with(&EAGER);
     Admin::new(broker.address()).create("t", 1, &COMPACT);

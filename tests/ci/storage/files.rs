@@ -113,6 +113,7 @@ fn kafkas_dump_tool_finds_no_fault_in_klogs_files() {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn klog_opens_the_files_of_a_killed_kafka() {
     let mut kafka = Broker::kafka();
     let settings = [("retention.ms", "-1"), ("segment.bytes", "1048576")];
@@ -128,6 +129,7 @@ fn klog_opens_the_files_of_a_killed_kafka() {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn klog_and_kafka_write_to_one_partition_in_turns() {
     let mut kafka = Broker::kafka();
     Admin::new(kafka.address()).create("t", 1, &[("retention.ms", "-1")]);

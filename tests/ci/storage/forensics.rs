@@ -85,6 +85,7 @@ fn fill(broker: &Broker) {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn damage_to_kafkas_files_is_found_and_repaired() {
     let mut kafka = Broker::kafka_with(&FEW);
     fill(&kafka);
@@ -164,6 +165,7 @@ fn check_served(data: &Path, partition: &str, corruption: &Corruption) {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn kafka_serves_a_directory_repaired_in_place() {
     let snapshots = ("metadata.log.max.record.bytes.between.snapshots", "1000");
     // Kafka up to 4.3 writes `bootstrap.checkpoint`.

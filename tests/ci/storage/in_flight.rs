@@ -15,6 +15,7 @@ use harness::loads::java_load::JavaLoad;
 use harness::loads::load::{Target, read_all};
 use harness::proxy::Proxy;
 use harness::raw::{Raw, batch_of};
+use harness::seed::is_long;
 
 const TOPIC: &str = "t";
 const OUT_OF_ORDER_SEQUENCE_NUMBER: i16 = 45;
@@ -50,9 +51,16 @@ fn last_five_batches_are_recognised_after_kill_9() {
     }
 }
 
+type Start = fn(&[(&str, &str)]) -> Broker;
+
+/// The broker under test, and in a campaign also Apache Kafka.
+fn brokers() -> Vec<Start> {
+    if is_long() { vec![Broker::with, Broker::kafka_with] } else { vec![Broker::with] }
+}
+
 #[test]
 fn klog_client_repeats_no_batch_that_a_broker_has_forgotten() {
-    for start in [Broker::with, Broker::kafka_with] {
+    for start in brokers() {
         let (_broker, acked, found) = kill_with_batches_in_flight(start, |address| {
             let load = ClientLoad::start(address, TOPIC, 1, None);
             move || load.finish()
@@ -64,7 +72,7 @@ fn klog_client_repeats_no_batch_that_a_broker_has_forgotten() {
 /// The control: Kafka's own producer repeats what Kafka's broker has forgotten, and nothing else.
 #[test]
 fn java_producer_repeats_only_batches_that_kafka_has_forgotten() {
-    for start in [Broker::with, Broker::kafka_with] {
+    for start in brokers() {
         let (broker, acked, found) = kill_with_batches_in_flight(start, |address| {
             let load = JavaLoad::start(address, TOPIC, 1);
             move || load.finish()
@@ -84,7 +92,7 @@ fn java_producer_repeats_only_batches_that_kafka_has_forgotten() {
 /// Kills and restarts a broker that has written all requests in flight, while no response arrives.
 /// Returns the acknowledged records, and those in the topic.
 fn kill_with_batches_in_flight<F: FnOnce() -> Vec<RecordLocation>>(
-    start: fn(&[(&str, &str)]) -> Broker,
+    start: Start,
     load: impl FnOnce(&str) -> F,
 ) -> (Broker, Vec<RecordLocation>, Vec<RecordLocation>) {
     let network = Proxy::start();

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klog::wire::alter_replica_log_dirs::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
@@ -197,6 +196,7 @@ fn move_to_its_own_directory_ends_a_move() {
 
 /// Kafka and klog each complete what the other has begun.
 #[test]
+#[ignore = "campaign kafka"]
 fn move_continues_in_the_other_broker() {
     let dirs = Dirs::new();
     let mut broker = Broker::kafka_on(&dirs.value());
@@ -253,16 +253,13 @@ fn cordoned_directory_gets_no_new_partitions() {
 
     assert_eq!(configure(&mut raw, CORDONED, Some("*")), 0);
     until_cordoned(&mut raw, &[&cordoned, &open]);
-    let end = Instant::now() + DEADLINE;
     // Kafka's controller learns of it with a heartbeat.
-    for number in 0.. {
-        let code = create(&mut raw, &format!("refused{number}"));
-        if code == INVALID_REPLICATION_FACTOR {
-            break;
-        }
-        assert!(code == 0 && Instant::now() < end, "error {code}");
-        thread::sleep(Duration::from_millis(200));
-    }
+    let mut names = (0..).map(|number| format!("refused{number}"));
+    until("the controller refuses a topic", || {
+        let code = create(&mut raw, &names.next().expect("a name"));
+        assert!(code == 0 || code == INVALID_REPLICATION_FACTOR, "error {code}");
+        code != 0
+    });
     assert_eq!(configure(&mut raw, CORDONED, None), 0);
     until_cordoned(&mut raw, &[]);
     assert_eq!(move_to(&mut raw, "a", &cordoned), 0);

@@ -55,11 +55,13 @@ fn older_kafka_and_klog_take_turns(version: &'static str) {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn kafka_3_6_and_klog_take_turns_on_one_directory() {
     older_kafka_and_klog_take_turns("3.6.2");
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn kafka_4_3_and_klog_take_turns_on_one_directory() {
     older_kafka_and_klog_take_turns("4.3.1");
 }

@@ -131,6 +131,7 @@ fn broker_with_zookeeper_is_taken_over_with_its_own_file() {
 
 /// The first node becomes the controller, and the others join it with their directories.
 #[test]
+#[ignore = "campaign kafka"]
 fn brokers_with_zookeeper_become_a_cluster_of_klog() {
     match is_long() {
         true => ["2.8.2", "3.9.2"].into_iter().for_each(|version| take_over(version, 3)),
@@ -177,6 +178,7 @@ fn znode(zookeeper: &ZooKeeper, path: &str) -> Option<serde_json::Value> {
 }
 
 #[test]
+#[ignore = "campaign kafka"]
 fn tools_of_kafka_3_see_klog_in_zookeeper() {
     let home = TempDir::new().expect("a temporary folder can be made");
     let mut zookeeper = ZooKeeper::start(home.path());

@@ -12,6 +12,7 @@ macro_rules! specs {
     ($from:ident: $($name:ident,)*) => {
         mod version_2 {
             $(#[tokio::test(flavor = "multi_thread")]
+            #[ignore = "campaign kafka"]
             async fn $name() {
                 harness::specs::$from::$name(harness::shared_kafka::address()).await;
             })*
@@ -19,6 +20,7 @@ macro_rules! specs {
 
         mod version_1 {
             $(#[tokio::test(flavor = "multi_thread")]
+            #[ignore = "campaign kafka"]
             async fn $name() {
                 harness::specs::$from::$name(&super::VERSION_1).await;
             })*

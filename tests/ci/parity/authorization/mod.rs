@@ -30,10 +30,12 @@ use klog::wire::offset_commit::{
 use klog::wire::vote::VoteRequest;
 use klog::wire::{Fields, Request};
 
+use crate::cluster::programs;
 use harness::broker::Broker;
 use harness::cluster::kafka_cluster::{KafkaCluster, Program};
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::Raw;
+use harness::recording::{Answers, assert_same_as_kafka};
 use harness::wait::until;
 
 const CLIENT: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
@@ -202,60 +204,57 @@ fn answer<R: Request>(
     show: impl Fn(&R::Response) -> String,
 ) -> String {
     let end = Instant::now() + Duration::from_secs(5);
-    loop {
+    until("the coordinator or the partition is ready", || {
         raw.send(version, request);
-        let Some(response) = raw.try_receive::<R>(version) else { return "closed".into() };
+        let Some(response) = raw.try_receive::<R>(version) else { return Some("closed".into()) };
         let mut codes = BTreeSet::new();
         response.error_codes(&mut |code| {
             codes.insert(code);
         });
-        if codes.iter().any(|code| TRANSIENT.contains(code)) && Instant::now() < end {
-            std::thread::sleep(Duration::from_millis(20));
-            continue;
-        }
-        return format!("{:?} {}", Vec::from_iter(codes), show(&response));
-    }
+        let is_final = !codes.iter().any(|code| TRANSIENT.contains(code)) || Instant::now() >= end;
+        is_final.then(|| format!("{:?} {}", Vec::from_iter(codes), show(&response)))
+    })
 }
 
-/// Starts both brokers, whatever is under test.
-#[test]
-fn each_right_alone_allows_the_same_as_in_apache_kafka() {
-    let (klog, kafka) = (Broker::klog(None, &SETTINGS), Broker::kafka_with(&SETTINGS));
-    let (mut klog, mut kafka) = (Side::new(klog.address()), Side::new(kafka.address()));
+fn answers_with_each_right(broker: &Broker) -> Answers {
+    let mut side = Side::new(broker.address());
     let rights: BTreeSet<Right> = APIS.iter().flat_map(|api| api.rights).copied().collect();
     let rounds = std::iter::once(None).chain(rights.into_iter().map(Some));
-    let mut different = String::new();
+    let mut all = Answers::new();
     for (round, right) in rounds.enumerate() {
-        let mut answers = [&mut klog, &mut kafka].map(|side| {
-            let names = side.prepare(round);
-            if let Some(Right { operation, resource }) = right {
-                let name = if resource == ResourceType::Cluster { "kafka-cluster" } else { "*" };
-                side.allow(&CLIENT.to_string(), operation, resource, name);
-            }
-            let answers = [
-                share::ask_all(side, &names),
-                streams::ask_all(side, &names),
-                cases::ask_all(side, &names),
-            ]
-            .concat();
-            side.forbid();
-            answers
-        });
-        let theirs = std::mem::take(&mut answers[1]);
+        let names = side.prepare(round);
+        if let Some(Right { operation, resource }) = right {
+            let name = if resource == ResourceType::Cluster { "kafka-cluster" } else { "*" };
+            side.allow(&CLIENT.to_string(), operation, resource, name);
+        }
+        let answers = [
+            share::ask_all(&mut side, &names),
+            streams::ask_all(&mut side, &names),
+            cases::ask_all(&side, &names),
+        ];
+        side.forbid();
         let with = right.map_or("nothing".into(), |it| format!("{} {}", it.operation, it.resource));
-        for ((what, ours), (_, theirs)) in answers[0].iter().zip(theirs) {
-            if *ours != theirs {
-                different += &format!("with {with}: {what}\n  klog:  {ours}\n  Kafka: {theirs}\n");
-            }
+        // Equal answers of several rounds share a line of the recording.
+        let unnumbered = |text: &str| text.replace(&format!("-{round:02}"), "");
+        for (what, answer) in answers.concat() {
+            let what = unnumbered(&what).replace(", ", "; ");
+            all.push((format!("{what}, {with}"), unnumbered(&answer)));
         }
     }
-    assert!(different.is_empty(), "{different}");
+    all
+}
+
+#[test]
+fn each_right_alone_allows_the_same_as_in_apache_kafka() {
+    let klogs = answers_with_each_right(&Broker::klog(None, &SETTINGS));
+    let ask_kafka = || answers_with_each_right(&Broker::kafka_with(&SETTINGS));
+    assert_same_as_kafka("permissions", klogs, ask_kafka);
 }
 
 /// The broker sends the request on, and the controller learns who asks.
 #[test]
 fn controller_authorizes_the_client_of_a_forwarded_request() {
-    for controller in [Program::Klog, Program::Kafka] {
+    for controller in programs() {
         let cluster = KafkaCluster::with(&[controller], &[Program::Klog], &SETTINGS);
         let mut side = Side::of_cluster(&cluster);
         let create = |name: &str| {
@@ -278,7 +277,7 @@ fn controller_authorizes_the_client_of_a_forwarded_request() {
 /// The log of the controller tells the operator of a node without rights what to do.
 #[test]
 fn controller_refuses_requests_of_nodes_from_a_client() {
-    for controller in [Program::Klog, Program::Kafka] {
+    for controller in programs() {
         let cluster = KafkaCluster::with(&[controller], &[Program::Klog], &SETTINGS);
         let address = cluster.controllers[0].address.clone();
         let side = Side { address, ..Side::of_cluster(&cluster) };
@@ -333,23 +332,18 @@ fn regular_expression_matches_only_described_topics() {
         topic_partitions: Some(Vec::new()),
         ..Default::default()
     };
-    let end = Instant::now() + harness::wait::PATIENCE;
-    let assigned = loop {
+    let assigned = until("the member gets a topic", || {
         let response = raw.call(1, &request);
-        let is_transient = TRANSIENT.contains(&response.error_code);
-        assert!(response.error_code == 0 || is_transient, "{response:?}");
-        let topics = response.assignment.map(|it| it.topic_partitions).unwrap_or_default();
-        if !topics.is_empty() {
-            break topics;
-        }
-        assert!(Instant::now() < end, "the member gets no topic");
-        if !is_transient {
+        if !TRANSIENT.contains(&response.error_code) {
+            assert_eq!(response.error_code, 0, "{response:?}");
             // The expression stays as it is.
-            (request.member_epoch, request.subscribed_topic_regex) = (response.member_epoch, None);
-            (request.topic_partitions, request.rebalance_timeout_ms) = (None, -1);
+            request.subscribed_topic_regex = None;
+            request.member_epoch = response.member_epoch;
+            request.topic_partitions = None;
+            request.rebalance_timeout_ms = -1;
         }
-        std::thread::sleep(Duration::from_millis(100));
-    };
+        response.assignment.map(|it| it.topic_partitions).filter(|topics| !topics.is_empty())
+    });
     let ids: Vec<TopicId> = assigned.iter().map(|topic| topic.topic_id).collect();
     assert_eq!(ids, [own]);
 }

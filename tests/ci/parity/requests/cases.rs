@@ -18,9 +18,7 @@ use klog::wire::offset_for_leader_epoch::{
 use klog::wire::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
 use super::test_broker::{COMPACTED, EMPTY, FIRST_TIME, FULL, TestBroker, batch_at};
-
-/// The descriptions of requests, with their responses.
-pub type Answers = Vec<(String, String)>;
+use harness::recording::Answers;
 
 const UNKNOWN_ID: TopicId = TopicId([7; 16]);
 

@@ -1,11 +1,14 @@
 //! klog or Apache Kafka with the same topics and records, and their responses in a comparable form.
 
+use std::sync::LazyLock;
+
 use klog::base::TopicId;
 use klog::record::{BatchBuilder, BatchOptions};
 use klog::wire::Request;
 use klog::wire::create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
 use klog::wire::describe_cluster::DescribeClusterRequest;
 use klog::wire::find_coordinator::FindCoordinatorRequest;
+use regex::Regex;
 
 use harness::broker::Broker;
 use harness::raw::{PRODUCE, Raw, produce_to};
@@ -19,6 +22,13 @@ pub const FULL: &str = "full";
 pub const EMPTY: &str = "empty";
 /// A topic with `cleanup.policy=compact` and without records.
 pub const COMPACTED: &str = "compacted";
+
+/// The names of types, and fields that say nothing.
+static NOISE: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern =
+        r"(?-u)(, )?unknown_tags: UnknownTags\(None\)|throttle_time_ms: 0, |\b[A-Z]\w+ \B";
+    Regex::new(pattern).expect("a pattern")
+});
 
 /// One of the two brokers.
 pub struct TestBroker {
@@ -90,6 +100,7 @@ impl TestBroker {
             return "no answer".to_owned();
         };
         let mut text = without_words(&format!("{response:?}"));
+        text = NOISE.replace_all(&text, "").into_owned();
         for (name, id) in &self.ids {
             text = text.replace(&id.to_string(), &format!("id of {name}"));
         }
