@@ -49,7 +49,7 @@ pub struct Subject {
 
 impl Subject {
     pub fn klog(&self) -> Command {
-        self.binary.as_ref().map_or_else(checkout::klog, Command::new)
+        self.binary.as_ref().map_or_else(checkout::bare_klog, Command::new)
     }
 }
 

@@ -4,6 +4,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
+/// With root, klog's commands have this group, so that their files differ from those of a test.
+pub const COMMANDS_GROUP: u32 = 64_001;
+/// Some tests have a `PATH` of their own.
+pub const SETPRIV: &str = "/usr/bin/setpriv";
+
 /// The top folder of the repository.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package is in the repository")
@@ -33,9 +38,31 @@ pub fn no_profiles() -> PathBuf {
     Path::new(binary()).with_file_name("no-profiles")
 }
 
-/// The program under test, without the developer's own settings.
+/// Whether the tests have root, and more users than root exist.
+pub fn can_switch_users() -> bool {
+    static CAN: LazyLock<bool> =
+        LazyLock::new(|| in_commands_group("true").output().is_ok_and(|it| it.status.success()));
+    *CAN
+}
+
+/// `CommandExt::gid` would fork the large process of the tests for each command.
+fn in_commands_group(program: &str) -> Command {
+    let mut command = Command::new(SETPRIV);
+    command.arg(format!("--regid={COMMANDS_GROUP}")).args(["--keep-groups", program]);
+    command
+}
+
+/// A command of the program under test, without the developer's own settings.
 pub fn klog() -> Command {
-    let mut command = Command::new(binary());
+    if can_switch_users() { without_settings(in_commands_group(binary())) } else { bare_klog() }
+}
+
+/// [`klog`] without the time for a change of its group.
+pub fn bare_klog() -> Command {
+    without_settings(Command::new(binary()))
+}
+
+fn without_settings(mut command: Command) -> Command {
     for variable in
         ["KLOG_BOOTSTRAP_SERVERS", "KLOG_PROFILE", "KLOG_REGISTRY_URL", "NO_COLOR", "NOTIFY_SOCKET"]
     {

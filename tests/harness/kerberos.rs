@@ -8,6 +8,7 @@ use crate::checkout;
 use crate::nodes::Nodes;
 use crate::ports::free_address;
 use crate::process::{Finished, Running, run};
+use crate::service_user;
 use crate::wait::{PATIENCE, until};
 
 pub const MODULE: &str = "com.sun.security.auth.module.Krb5LoginModule required";
@@ -80,6 +81,7 @@ impl Realm {
     /// Gives a principal a new key, and a keytab with only that key.
     pub fn replace_key(&self, principal: &str) {
         self.run("/usr/sbin/kadmin.local", &format!("ktadd -k new.keytab {principal}"));
+        service_user::give(&self.nodes.path("new.keytab"));
         fs::rename(self.path("new.keytab"), self.path(&keytab(principal))).unwrap();
     }
 

@@ -40,6 +40,7 @@ pub mod registry;
 pub mod seaweed;
 pub mod seed;
 pub mod server;
+pub mod service_user;
 pub mod shared_kafka;
 pub mod signal;
 pub mod specs;

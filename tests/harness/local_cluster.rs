@@ -12,6 +12,9 @@ use crate::node_process::NodeProcess;
 use crate::raw::Raw;
 use crate::wait::until;
 
+/// One more than the three replicas of a partition.
+pub const NODES: usize = 4;
+
 pub struct LocalCluster {
     process: NodeProcess,
     data: TempDir,
@@ -20,28 +23,34 @@ pub struct LocalCluster {
 }
 
 impl LocalCluster {
-    /// Starts a new cluster with these settings, and waits until all nodes listen.
-    pub fn start(nodes: usize, settings: &[&str]) -> LocalCluster {
-        let data = TempDir::new().expect("a directory for the data");
-        let (process, addresses) = run(&data, nodes, &["--base-port", "0"], settings);
-        LocalCluster { process, data, addresses }
+    /// Starts a new cluster of [`NODES`] with these settings, and waits until all nodes listen.
+    pub fn start(settings: &[&str]) -> LocalCluster {
+        LocalCluster::found(checkout::klog(), NODES, &[], settings)
+    }
+
+    /// Starts at most three nodes, so that each has a replica of every partition.
+    pub fn fully_replicated(reason: &str, nodes: usize, settings: &[&str]) -> LocalCluster {
+        println!("every node of this test holds every partition: {reason}");
+        LocalCluster::found(checkout::klog(), nodes, &[], settings)
     }
 
     /// Starts a new cluster whose nodes have one event loop each, however busy the machine is.
-    pub fn on_one_loop(nodes: usize, settings: &[&str]) -> LocalCluster {
-        let data = TempDir::new().expect("a directory for the data");
+    pub fn on_one_loop(settings: &[&str]) -> LocalCluster {
         let mut klog = checkout::klog();
         klog.env("TOKIO_WORKER_THREADS", "1");
-        let (process, addresses) = run_as(klog, &data, nodes, &["--base-port", "0"], settings);
-        LocalCluster { process, data, addresses }
+        LocalCluster::found(klog, NODES, &[], settings)
     }
 
     /// Starts a new cluster whose nodes have the settings of this file.
-    pub fn with_config(nodes: usize, file: &Path) -> LocalCluster {
-        let data = TempDir::new().expect("a directory for the data");
+    pub fn with_config(file: &Path) -> LocalCluster {
         let file = file.to_str().expect("a path in UTF-8");
-        let options = ["--base-port", "0", "--config", file];
-        let (process, addresses) = run(&data, nodes, &options, &[]);
+        LocalCluster::found(checkout::klog(), NODES, &["--config", file], &[])
+    }
+
+    fn found(klog: Command, nodes: usize, options: &[&str], settings: &[&str]) -> LocalCluster {
+        let data = TempDir::new().expect("a directory for the data");
+        let options = [&["--base-port", "0"], options].concat();
+        let (process, addresses) = run(klog, &data, nodes, &options, settings);
         LocalCluster { process, data, addresses }
     }
 
@@ -53,7 +62,8 @@ impl LocalCluster {
     /// Stops all nodes, and starts them again.
     pub fn restart(&mut self, settings: &[&str]) {
         self.process.stop();
-        (self.process, self.addresses) = run(&self.data, self.addresses.len(), &[], settings);
+        (self.process, self.addresses) =
+            run(checkout::klog(), &self.data, self.addresses.len(), &[], settings);
     }
 
     pub fn bootstrap(&self) -> String {
@@ -112,15 +122,6 @@ impl Drop for LocalCluster {
 }
 
 fn run(
-    data: &TempDir,
-    nodes: usize,
-    options: &[&str],
-    settings: &[&str],
-) -> (NodeProcess, Vec<String>) {
-    run_as(checkout::klog(), data, nodes, options, settings)
-}
-
-fn run_as(
     mut command: Command,
     data: &TempDir,
     nodes: usize,

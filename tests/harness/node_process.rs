@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use crate::service_user;
 use crate::signal::{self, Signal};
 use crate::wait::{PATIENCE, until, within};
 
@@ -20,9 +21,11 @@ pub struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Starts a command that has its own stdout and stderr.
-    pub fn spawn(command: &mut Command) -> NodeProcess {
-        let child = command.stdin(Stdio::null()).spawn();
+    /// Starts a command. klog runs as the [`service_user`].
+    pub fn spawn(command: &mut Command, stdout: Stdio, stderr: Stdio) -> NodeProcess {
+        let mut as_service = service_user::prepare(command);
+        let command = as_service.as_mut().unwrap_or(command);
+        let child = command.stdin(Stdio::null()).stdout(stdout).stderr(stderr).spawn();
         let mut child = child.unwrap_or_else(|error| panic!("{command:?}: {error}"));
         let stdout = child.stdout.take().map(BufReader::new);
         NodeProcess { child, log: None, stdout }
@@ -30,17 +33,15 @@ impl NodeProcess {
 
     /// Starts a command, and appends all its output to `log`.
     pub fn logging(command: &mut Command, log: &Path) -> NodeProcess {
-        let mut node = NodeProcess::spawn(command.stdout(append(log)).stderr(append(log)));
+        let mut node = NodeProcess::spawn(command, append(log), append(log));
         node.log = Some(log.to_owned());
         node
     }
 
     /// Starts a `klog serve`, appends its stderr to `log`, and returns its address once it listens.
     pub fn serve(command: &mut Command, log: Option<&Path>) -> (NodeProcess, String) {
-        if let Some(log) = log {
-            command.stderr(append(log));
-        }
-        let mut node = NodeProcess::spawn(command.stdout(Stdio::piped()));
+        let stderr = log.map_or_else(Stdio::inherit, append);
+        let mut node = NodeProcess::spawn(command, Stdio::piped(), stderr);
         node.log = log.map(Path::to_owned);
         let address = node.next_address();
         (node, address)
@@ -120,6 +121,6 @@ pub fn print_if_failing(node: &str, log: impl FnOnce() -> String) {
     }
 }
 
-fn append(log: &Path) -> File {
-    File::options().create(true).append(true).open(log).expect("the log file can be opened")
+fn append(log: &Path) -> Stdio {
+    File::options().create(true).append(true).open(log).expect("the log file can be opened").into()
 }

@@ -11,8 +11,10 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use crate::checkout::klog;
 use crate::node_process::{NodeProcess, print_if_failing};
 use crate::process::{Finished, run};
+use crate::raw::Raw;
 use crate::signal::Signal;
 use crate::wait::{PATIENCE, until};
+use klog::wire::metadata::MetadataRequest;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -41,8 +43,22 @@ impl Nodes {
         Nodes { home: TempDir::new().unwrap(), addresses, running: BTreeMap::new(), written: 0 }
     }
 
-    /// Three nodes of `--peers`, with 100 records in a topic on all of them.
-    pub fn three_peers() -> Nodes {
+    /// Three nodes of `--peers` with 100 records in [`TOPIC`], and node 4, a broker without that
+    /// topic. Later topics and the coordinators spread over all four.
+    pub fn of_peers() -> Nodes {
+        let mut nodes = Nodes::filled_peers();
+        nodes.start_peer(4);
+        nodes.until_four_brokers();
+        nodes
+    }
+
+    /// The same without node 4, so that each node has a replica of every partition.
+    pub fn fully_replicated(reason: &str) -> Nodes {
+        println!("every node of this test holds every partition: {reason}");
+        Nodes::filled_peers()
+    }
+
+    fn filled_peers() -> Nodes {
         let mut nodes = Nodes::new();
         (1..=3).for_each(|node| nodes.start_peer(node));
         (1..=3).for_each(|node| nodes.until_listening(node));
@@ -51,13 +67,31 @@ impl Nodes {
         nodes
     }
 
-    /// Three nodes with `controller.quorum.voters`, and the same topic.
-    pub fn three_voters() -> Nodes {
+    /// Like [`Nodes::of_peers`], with `controller.quorum.voters`.
+    pub fn of_voters() -> Nodes {
         let mut nodes = Nodes::new();
         (1..=3).for_each(|node| nodes.start_voter(node));
         (1..=3).for_each(|node| nodes.until_listening(node));
         nodes.fill();
+        let broker = format!(
+            "{} --set process.roles=broker --set listeners=PLAINTEXT://{} --set controller.quorum.voters={}",
+            nodes.as_kafka(4),
+            nodes.at(4),
+            nodes.voters()
+        );
+        nodes.start(4, &broker);
+        nodes.until_four_brokers();
         nodes
+    }
+
+    fn until_four_brokers(&mut self) {
+        self.until_listening(4);
+        for node in 1..=4 {
+            let mut connection = Raw::connect(self.at(node));
+            until(&format!("node {node} knows four brokers"), || {
+                connection.call(12, &MetadataRequest::default()).brokers.len() == 4
+            });
+        }
     }
 
     pub fn fill(&mut self) {
@@ -100,7 +134,7 @@ impl Nodes {
             .open(self.path(&format!("{node}.earlier-log")));
         earlier.unwrap().write_all(self.log(node).as_bytes()).unwrap();
         let file = |ending: &str| File::create(self.path(&format!("{node}.{ending}"))).unwrap();
-        let process = NodeProcess::spawn(command.stdout(file("out")).stderr(file("log")));
+        let process = NodeProcess::spawn(command, file("out").into(), file("log").into());
         assert!(self.running.insert(node, process).is_none(), "node {node} runs twice");
     }
 

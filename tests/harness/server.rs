@@ -55,7 +55,7 @@ impl Server {
     pub fn start_with_hangup(data: &Path) -> Server {
         let mut command = klog();
         command.args(["serve", "--data-dir"]).arg(data);
-        Server::spawn(&free_address(), &mut with_hangup(&command))
+        Server::spawn(&free_address(), &mut with_hangup(&command), None)
     }
 
     /// [`Self::start`] on a given address.
@@ -65,19 +65,16 @@ impl Server {
 
     /// [`Self::start_at`] with more options.
     pub fn start_at_with(data: &Path, address: &str, options: &[&str]) -> Server {
-        Server::spawn(address, klog().args(["serve", "--data-dir"]).arg(data).args(options))
+        Server::spawn(address, klog().args(["serve", "--data-dir"]).arg(data).args(options), None)
     }
 
     /// [`Self::start`], with its log in a file.
     pub fn start_logging(data: &Path, log: &Path) -> Server {
-        let log = std::fs::File::create(log).expect("a file for the log");
-        let mut command = klog();
-        command.args(["serve", "--data-dir"]).arg(data).stderr(log);
-        Server::spawn(&free_address(), &mut command)
+        Server::spawn(&free_address(), klog().args(["serve", "--data-dir"]).arg(data), Some(log))
     }
 
-    fn spawn(address: &str, command: &mut Command) -> Server {
-        let (process, address) = NodeProcess::serve(command.args(["--listen", address]), None);
+    fn spawn(address: &str, command: &mut Command, log: Option<&Path>) -> Server {
+        let (process, address) = NodeProcess::serve(command.args(["--listen", address]), log);
         Server { process, address }
     }
 

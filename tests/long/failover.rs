@@ -153,7 +153,8 @@ enum Victim {
 
 #[test]
 fn producers_hardly_notice_a_dead_node() {
-    let mut cluster = LocalCluster::start(NODES as usize, &SETTINGS);
+    let mut cluster =
+        LocalCluster::fully_replicated("each node leads one partition", NODES as usize, &SETTINGS);
     let runtime = Runtime::new().expect("a runtime can be made");
     let admin = runtime.block_on(connect(&cluster.bootstrap()));
     runtime.block_on(create_topic(&admin));

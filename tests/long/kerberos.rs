@@ -10,6 +10,7 @@ use rand::seq::IndexedRandom;
 use harness::kerberos::{Realm, assert_fails_with, listener_jaas, named_address, with_keytab};
 use harness::nodes::numbers;
 use harness::process::{Running, run};
+use harness::service_user::run_nodes_as_root;
 use harness::wait::{PATIENCE, until};
 use harness::{peers, seed};
 
@@ -42,6 +43,7 @@ fn java_and_kcat_log_in_to_klog() {
 
 #[test]
 fn mixed_cluster_replicates_and_is_taken_over() {
+    run_nodes_as_root("klog shares the replay cache with Apache Kafka");
     let mut realm = Realm::start();
     let [brokers, controllers] = [(); 2].map(|()| [named_address(), named_address()]);
     // With two voters, no decision passes without both products.
@@ -132,6 +134,7 @@ fn consumers_outlive_three_tickets_and_the_brokers_key() {
 
 #[test]
 fn skewed_clock_is_named() {
+    run_nodes_as_root("faketime shares memory with its children");
     let mut realm = Realm::start();
     let preload = realm.run("faketime", "-m now printenv LD_PRELOAD");
     let skewed =

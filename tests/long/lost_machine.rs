@@ -14,6 +14,7 @@ use harness::cluster::network::Network;
 use harness::peers::python;
 use harness::process::run;
 use harness::raw::Raw;
+use harness::service_user::run_nodes_as_root;
 use harness::wait::until;
 
 const TOPIC: &str = "t";
@@ -59,6 +60,7 @@ impl Pauses {
 }
 
 fn on_hosts(more: &[(&str, &str)]) -> (Arc<Network>, KafkaCluster) {
+    run_nodes_as_root("the hosts are namespaces of root");
     let network = Arc::new(Network::enter(3));
     let properties = [&[REBALANCE, ("klog.allow.anonymous.listeners", "true")], more].concat();
     let cluster = KafkaCluster::on(Some(&network), &KLOG, &KLOG, &properties);

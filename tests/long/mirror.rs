@@ -24,7 +24,11 @@ enum Brokers {
 impl Brokers {
     fn klog() -> Brokers {
         let settings = QUICK.map(|(key, value)| format!("{key}={value}"));
-        Brokers::Klog(LocalCluster::start(3, &settings.each_ref().map(String::as_str)))
+        Brokers::Klog(LocalCluster::fully_replicated(
+            "each kill must hit a replica",
+            3,
+            &settings.each_ref().map(String::as_str),
+        ))
     }
 
     fn cluster(&self) -> Cluster {

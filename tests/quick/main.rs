@@ -9,6 +9,7 @@ mod manual;
 mod metrics;
 mod package;
 mod schemas;
+mod service_user;
 mod simulation;
 mod tiered;
 mod tutorial;

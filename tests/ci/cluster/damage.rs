@@ -1,4 +1,6 @@
 //! Damage on the disk of one broker: another replica has the records, and they replace it.
+//!
+//! Every broker holds every partition, because the tests damage and compare all partitions of one.
 
 use std::fs;
 use std::path::Path;

@@ -19,7 +19,7 @@ fn tool(cluster: &LocalCluster, name: &str, arguments: &str) -> String {
 
 #[test]
 fn kafkas_tools_administer_klogs_cluster() {
-    let cluster = LocalCluster::start(3, &[]);
+    let cluster = LocalCluster::start(&[]);
     let has = |shown: &str, wanted: &str| assert!(shown.contains(wanted), "{wanted} in\n{shown}");
 
     let topic = "--create --topic t --replica-assignment 1:2,2:1";
@@ -53,5 +53,5 @@ fn kafkas_tools_administer_klogs_cluster() {
     has(&kafka_tool("org.apache.kafka.tools.ClusterTool", &words, b"").ok(), "Cluster ID: ");
     let quorum = tool(&cluster, "MetadataQuorumCommand", "describe --replication");
     let roles = |role: &str| quorum.lines().filter(|line| line.trim_end().ends_with(role)).count();
-    assert_eq!((roles("Leader"), roles("Follower")), (1, 2), "{quorum}");
+    assert_eq!(["Leader", "Follower", "Observer"].map(roles), [1, 2, 1], "{quorum}");
 }

@@ -64,7 +64,7 @@ fn one_command_starts_a_cluster_whose_clients_log_in() {
     };
     let alice = login("alice", "PLAIN", "alice", "a\\\\b");
     let bob = login("bob", "SCRAM-SHA-512", "bob", "planted");
-    let mut cluster = LocalCluster::with_config(3, &file);
+    let mut cluster = LocalCluster::with_config(&file);
     let first = cluster.addresses[0].clone();
     klog(&format!("topics create t -r 3 -b {first}"), Some(&alice), "").output();
     klog(&format!("produce t -b {first}"), Some(&alice), "one\n").output();

@@ -11,10 +11,12 @@ use harness::raw::Raw;
 use harness::wait::until;
 
 const ID: &str = "a";
+/// One more than the replicas of a partition.
+const BROKERS: usize = 4;
 
-/// Three brokers, and a producer with one record in an open transaction. Returns the coordinator too.
+/// A cluster, and a producer with one record in an open transaction. Returns the coordinator too.
 fn with_open_transaction() -> (KafkaCluster, Producer, usize) {
-    let cluster = KafkaCluster::with(&[Program::Klog], &[Program::Klog; 3], &PROPERTIES);
+    let cluster = KafkaCluster::with(&[Program::Klog], &[Program::Klog; BROKERS], &PROPERTIES);
     cluster.create_replicated("t", &[]);
     let first = until("there is a coordinator", || cluster.coordinator(0, ID, 1));
     cluster.until_in_sync(&["t", "__transaction_state"], 3);
@@ -51,7 +53,7 @@ fn late_end_does_not_split_a_transaction_after_the_coordinator_has_come_back() {
 
     // The producer gives up its connection, commits at the next coordinator, and goes on.
     cluster.brokers[first].pause();
-    let witness = (first + 1) % 3;
+    let witness = (first + 1) % BROKERS;
     let second = until("another broker coordinates", || {
         cluster.coordinator(witness, ID, 1).filter(|now| *now != first)
     });
@@ -84,7 +86,7 @@ fn coordinator_that_is_cut_off_does_not_confirm_a_commit() {
     assert_eq!(producer.end(&mut raw, OLD, true), 0);
     until("a repeated commit succeeds", || (producer.end(&mut raw, OLD, true) == 0).then_some(()));
 
-    let others = [(first + 1) % 3, (first + 2) % 3];
+    let others = Vec::from_iter((0..BROKERS).filter(|other| *other != first));
     others.iter().for_each(|other| cluster.brokers[*other].pause());
     raw.send(OLD, &producer.end_request(true));
     // On a busy machine, the coordinator may have lost its followers or its role, and refuse at once.

@@ -22,6 +22,7 @@ use crate::cost::profile::Profile;
 use harness::checkout;
 use harness::node_process::NodeProcess;
 use harness::raw::Raw;
+use harness::service_user::run_nodes_as_root;
 
 /// Callgrind writes a profile when this function is entered. No measured request calls it.
 const MARK: &str = "klog_handlers::apis::api_versions::handle";
@@ -52,6 +53,7 @@ impl ProfiledBroker {
     /// `prepare` runs before anything is measured, so that the background work stays the same
     /// afterwards.
     pub fn start(settings: &[&str], prepare: impl FnOnce(Raw)) -> ProfiledBroker {
+        run_nodes_as_root("valgrind must start klog itself");
         let folder = tempfile::tempdir().expect("a folder");
         let profile = folder.path().join("profile");
         let mut command = Command::new("valgrind");

@@ -28,8 +28,7 @@ fn threads(pid: i32, name: &str) -> Vec<String> {
 /// records. A record that woke another thread would still show, as a call of futex.
 #[test]
 fn leader_makes_at_most_14_system_calls_per_record() {
-    let cluster =
-        LocalCluster::on_one_loop(3, &["default.replication.factor=3", "num.partitions=1"]);
+    let cluster = LocalCluster::on_one_loop(&["default.replication.factor=3", "num.partitions=1"]);
     let mut create = harness::checkout::klog();
     create.args(["topics", "create", "t", "-b", &cluster.bootstrap()]);
     assert!(create.output().unwrap().status.success());

@@ -139,7 +139,7 @@ fn each_role_runs_on_kafka_in_turn() {
 
 #[test]
 fn queue_gets_the_new_records_of_a_shortened_log() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::fully_replicated("the coordinators must stay off node 4");
     let take = |nodes: &Nodes| nodes.klog("consume t -g g --share -e").text();
     // The topics of the coordinators stay on the first three nodes.
     assert_eq!(take(&nodes), numbers(0..100));

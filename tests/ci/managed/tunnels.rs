@@ -1,5 +1,6 @@
 //! Proxies and mapped addresses, for names that the client cannot resolve.
 
+use harness::local_cluster::{LocalCluster, NODES};
 use harness::managed::bastion::{self, LOGIN};
 use harness::managed::cloud::Cloud;
 use harness::managed::gateway::Gateway;
@@ -56,12 +57,12 @@ fn advertised_address_of_another_cluster_gets_no_request() {
 
 #[test]
 fn two_brokers_at_one_mapped_address_are_refused() {
-    let cluster = harness::local_cluster::LocalCluster::start(2, &[]);
-    let [first, second] = &cluster.addresses[..] else { panic!("two nodes") };
+    let cluster = LocalCluster::start(&[]);
+    let [first, second, ..] = &cluster.addresses[..] else { panic!("several nodes") };
     let map = format!("klog.address.map={second}={first}");
-    harness::wait::until("the first broker knows the second", || {
+    harness::wait::until("the first broker knows the others", || {
         let request = klog::wire::metadata::MetadataRequest::default();
-        (harness::raw::Raw::connect(first).call(12, &request).brokers.len() == 2).then_some(())
+        (harness::raw::Raw::connect(first).call(12, &request).brokers.len() == NODES).then_some(())
     });
     let mut list = harness::checkout::klog();
     let output =
@@ -115,7 +116,7 @@ fn closed_tunnel_is_not_blamed_on_the_broker() {
 
 #[test]
 fn recovery_looks_for_controllers_through_the_tunnel() {
-    let mut nodes = Nodes::three_voters();
+    let mut nodes = Nodes::of_voters();
     (1..=3).for_each(|node| nodes.kill(node));
     let recover = |way: &str| {
         let words = format!("cluster recover --dry-run --data-dir {}", nodes.dir(1).display());

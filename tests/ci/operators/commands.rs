@@ -10,7 +10,7 @@ use klog::wire::unregister_controller::UnregisterControllerRequest;
 
 #[test]
 fn unlisted_node_is_a_broker_and_gets_its_share() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::fully_replicated("the test adds the fourth node");
     nodes.klog("topics create wide -p 12 -r 1").text();
     nodes.start_peer(4);
     nodes.until_listening(4);
@@ -43,11 +43,9 @@ fn unlisted_node_is_a_broker_and_gets_its_share() {
 
 #[test]
 fn leaders_return_and_the_longest_replica_wins_an_unclean_election() {
-    let mut nodes = Nodes::three_peers();
-    for node in [4, 5] {
-        nodes.start_peer(node);
-        nodes.until_listening(node);
-    }
+    let mut nodes = Nodes::of_peers();
+    nodes.start_peer(5);
+    nodes.until_listening(5);
     nodes.klog("cluster move t --to 4,5,3").text();
     nodes.klog("topics alter t -c min.insync.replicas=1").text();
     nodes.klog("cluster elect t").text();
@@ -101,7 +99,7 @@ fn replica_moves_to_another_disk_of_its_node() {
 
 #[test]
 fn only_a_known_standby_controller_is_unregistered() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     let active = nodes.json("cluster")[0]["controller"].as_i64().unwrap() as usize;
     let standby = active % 3 + 1;
     nodes.stop(standby);
@@ -117,7 +115,7 @@ fn only_a_known_standby_controller_is_unregistered() {
 
 #[test]
 fn fixed_voters_become_changeable_with_kraft_version_1() {
-    let mut nodes = Nodes::three_voters();
+    let mut nodes = Nodes::of_voters();
     let level = |nodes: &Nodes| {
         let features = nodes.json("cluster features");
         features.iter().find(|it| it["feature"] == "kraft.version").unwrap()["level"].as_i64()

@@ -54,7 +54,7 @@ fn founders_wait_for_each_other_and_say_for_whom() {
 
 #[test]
 fn two_empty_voters_do_not_outvote_the_third() {
-    let mut nodes = Nodes::three_voters();
+    let mut nodes = Nodes::of_voters();
     nodes.kill(3);
     (1..=2).for_each(|node| nodes.wipe(node));
     (1..=3).for_each(|node| nodes.start_voter(node));
@@ -66,7 +66,7 @@ fn two_empty_voters_do_not_outvote_the_third() {
 
 #[test]
 fn fixed_voter_with_a_new_disk_votes_again_after_its_copy() {
-    let mut nodes = Nodes::three_voters();
+    let mut nodes = Nodes::of_voters();
     nodes.wipe(1);
     nodes.start_voter(1);
     nodes.until_listening(1);
@@ -149,7 +149,7 @@ fn file_with_other_voters_is_refused() {
 
 #[test]
 fn file_without_the_voters_is_refused() {
-    let mut nodes = Nodes::three_voters();
+    let mut nodes = Nodes::of_voters();
     nodes.stop(1);
     let servers = [1, 2, 3].map(|node| nodes.controller_at(node)).join(",");
     let options =
@@ -160,11 +160,11 @@ fn file_without_the_voters_is_refused() {
     );
     // A node that is no voter stays an observer.
     for _ in 0..2 {
-        nodes.start(4, &format!("--listen {} --join {}", nodes.at(4), nodes.at(2)));
-        nodes.until_listening(4);
+        nodes.start(5, &format!("--listen {} --join {}", nodes.at(5), nodes.at(2)));
+        nodes.until_listening(5);
         assert_eq!(nodes.voter_ids(), [1, 2, 3]);
-        assert!(!nodes.log(4).contains("registered a broker"), "it is no active controller");
-        nodes.stop(4);
+        assert!(!nodes.log(5).contains("registered a broker"), "it is no active controller");
+        nodes.stop(5);
     }
 }
 
@@ -260,7 +260,7 @@ fn new_controller_keeps_a_broker_that_it_cannot_reach() {
 /// The new address is in the metadata log, which only the leader serves.
 #[test]
 fn node_finds_a_leader_that_has_moved() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     [3, 1].into_iter().for_each(|node| nodes.stop(node));
     nodes.renumber(1);
     nodes.start_peer(1);

@@ -3,6 +3,7 @@
 use harness::operators::Action;
 use harness::operators::site::{Kind, Site};
 use harness::seed;
+use harness::service_user::run_nodes_as_root;
 use rand::RngExt;
 
 fn take(kind: Kind, actions: &[&str]) {
@@ -27,6 +28,7 @@ fn brokers_survive_changes_while_they_are_away() {
 
 #[test]
 fn forks_and_copies_stay_apart_from_their_cluster() {
+    run_nodes_as_root("`cluster recover` leaves files of root");
     take(Kind::Peers, &["backup beside the original", "recovered twice"]);
 }
 

@@ -4,8 +4,10 @@ use std::fs;
 use std::process::Command;
 
 use harness::checkout;
+use harness::localhost::wrapped;
 use harness::nodes::Nodes;
 use harness::process::run;
+use harness::service_user::run_nodes_as_root;
 use harness::wait::{PATIENCE, until};
 
 /// The first block of code after a heading.
@@ -14,6 +16,10 @@ fn block(page: &str, heading: &str) -> String {
     let (_, section) = text.split_once(&format!("# {heading}\n")).unwrap();
     let (_, code) = section.split("```").nth(1).unwrap().split_once('\n').unwrap();
     code.to_owned()
+}
+
+fn three_nodes() -> Nodes {
+    Nodes::fully_replicated("the recipes name three nodes")
 }
 
 /// Runs each line on the nodes in its comment. Ports of this machine stand for the names of nodes.
@@ -45,17 +51,16 @@ fn follow(nodes: &mut Nodes, heading: &str) {
 }
 
 fn shell(nodes: &Nodes, line: &str) {
-    let script = format!("klog() {{ {} \"$@\"; }}; {line}", checkout::binary());
-    let mut command = Command::new("bash");
+    let script = format!(r#"program=("$@"); klog() {{ "${{program[@]}}" "$@"; }}; {line}"#);
+    let mut command = wrapped(&["bash", "-c", &script, "recipe"], &checkout::klog());
     let servers = Some(nodes.bootstrap()).filter(|servers| !servers.is_empty());
-    command.env("XDG_CONFIG_HOME", harness::checkout::no_profiles());
-    command.args(["-c", &script]).envs(servers.map(|servers| ("KLOG_BOOTSTRAP_SERVERS", servers)));
+    command.envs(servers.map(|servers| ("KLOG_BOOTSTRAP_SERVERS", servers)));
     run(&mut command, b"", PATIENCE).output();
 }
 
 #[test]
 fn recipes_for_one_node_heal_the_cluster() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = three_nodes();
     follow(&mut nodes, "A replica");
     nodes.assert_healed(&[3]);
     nodes.wipe(3);
@@ -68,7 +73,8 @@ fn recipes_for_one_node_heal_the_cluster() {
 
 #[test]
 fn recipe_for_a_majority_goes_on_with_one_node() {
-    let mut nodes = Nodes::three_peers();
+    run_nodes_as_root("`cluster recover` leaves files of root");
+    let mut nodes = three_nodes();
     nodes.assert_healed(&[1]);
     nodes.signal(2, harness::signal::Signal::STOP);
     [3, 2].into_iter().for_each(|node| nodes.wipe(node));
@@ -79,7 +85,8 @@ fn recipe_for_a_majority_goes_on_with_one_node() {
 
 #[test]
 fn recipe_for_new_addresses_keeps_all_records() {
-    let mut nodes = Nodes::three_peers();
+    run_nodes_as_root("`cluster recover` leaves files of root");
+    let mut nodes = three_nodes();
     (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::STOP));
     for node in 1..=3 {
         nodes.kill(node);
@@ -92,7 +99,7 @@ fn recipe_for_new_addresses_keeps_all_records() {
 
 #[test]
 fn recipe_for_a_backup_brings_its_records_back() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = three_nodes();
     (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::STOP));
     (1..=3).for_each(|node| drop(nodes.back_up(node)));
     (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::CONT));
@@ -103,7 +110,8 @@ fn recipe_for_a_backup_brings_its_records_back() {
 
 #[test]
 fn recipe_for_a_copy_runs_beside_the_original() {
-    let mut nodes = Nodes::three_peers();
+    run_nodes_as_root("`cluster recover` leaves files of root");
+    let mut nodes = three_nodes();
     (1..=3).for_each(|node| nodes.signal(node, harness::signal::Signal::STOP));
     for node in 1..=3 {
         fs::rename(nodes.back_up(node), nodes.path(&format!("{}.backup", node + 3))).unwrap();

@@ -10,7 +10,7 @@ fn followers(leader: usize) -> [usize; 2] {
 
 #[test]
 fn restored_snapshot_does_not_lead() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     let leader = nodes.leader();
     let [first, restored] = followers(leader);
     let copy = nodes.snapshot(restored);
@@ -30,7 +30,7 @@ fn restored_snapshot_does_not_lead() {
 
 #[test]
 fn commit_below_min_isr_is_refused_at_once() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::fully_replicated("the stopped node must have the offsets of the group");
     nodes.klog("consume t -g readers -e").text();
     nodes.klog("topics alter __consumer_offsets -c min.insync.replicas=3").text();
     nodes.stop(3);
@@ -43,7 +43,7 @@ fn commit_below_min_isr_is_refused_at_once() {
 
 #[test]
 fn follower_with_a_backlog_joins_the_isr_once() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.klog("cluster move t --to 1,2").text();
     nodes.stop(2);
     // Below min.insync.replicas, the high watermark stays where the follower is.

@@ -28,7 +28,7 @@ fn founders_with_different_lists_found_nothing() {
 
 #[test]
 fn only_replica_begins_empty_on_a_new_disk_when_asked() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.klog("cluster move t --to 3").text();
     nodes.wipe(3);
     nodes.start_peer(3);
@@ -46,7 +46,7 @@ fn only_replica_begins_empty_on_a_new_disk_when_asked() {
 
 #[test]
 fn moved_folder_votes_once_the_operator_says_so() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     // An orderly stop leaves the ISR. A killed node might remain its only complete replica.
     nodes.stop(3);
     [2, 1].into_iter().for_each(|node| nodes.kill(node));
@@ -66,7 +66,7 @@ fn moved_folder_votes_once_the_operator_says_so() {
 
 #[test]
 fn dry_run_of_a_recovery_changes_no_file() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.stop(1);
     let mark = nodes.dir(1).join(".kafka_cleanshutdown");
     let written = || fs::metadata(&mark).unwrap().modified().unwrap();
@@ -78,7 +78,7 @@ fn dry_run_of_a_recovery_changes_no_file() {
 
 #[test]
 fn three_nodes_become_two_with_their_groups() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::fully_replicated("the cluster shrinks below its replication factor");
     nodes.klog("topics alter t -r 2").text();
     nodes.klog("consume t -e -g readers").text();
     let removed = nodes.klog("cluster remove 3");
@@ -93,7 +93,7 @@ fn three_nodes_become_two_with_their_groups() {
 
 #[test]
 fn interrupted_removal_shows_its_cordon_and_is_cancelled() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.klog("cluster move t --to 3").text();
     nodes.klog_with("produce t", format!("{}\n", "x".repeat(999)).repeat(8000).as_bytes()).text();
     let mut remove = harness::checkout::klog();
@@ -119,7 +119,7 @@ fn interrupted_removal_shows_its_cordon_and_is_cancelled() {
 
 #[test]
 fn unlisted_node_listens_where_it_advertises() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::fully_replicated("the test adds the fourth node");
     nodes.start(4, &format!("--peers {} --advertise {}", nodes.peers(), nodes.at(4)));
     nodes.until_listening(4);
     nodes.klog_alone(&format!("topics list -b {}", nodes.at(4))).text();
@@ -132,7 +132,7 @@ fn unlisted_node_listens_where_it_advertises() {
 
 #[test]
 fn node_is_ready_once_it_votes_and_is_in_sync() {
-    let (mut nodes, metrics) = (Nodes::three_peers(), free_address());
+    let (mut nodes, metrics) = (Nodes::of_peers(), free_address());
     let page = || {
         let (mut stream, mut text) = (TcpStream::connect(&metrics).ok()?, String::new());
         stream.write_all(b"GET /readyz HTTP/1.0\r\n\r\n").ok()?;

@@ -18,6 +18,7 @@ use harness::node_process::NodeProcess;
 use harness::peers::{fetched, kafka_tool, source};
 use harness::ports::free_address;
 use harness::process::{Finished, run};
+use harness::service_user::run_nodes_as_root;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
 const MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -43,6 +44,7 @@ pub struct Guarded {
 impl Guarded {
     /// Starts a broker with more lines in its configuration.
     pub fn start(more: &str) -> Guarded {
+        run_nodes_as_root("`users create --offline` leaves a directory of root");
         let home = TempDir::new().expect("a temporary folder can be made");
         let data = home.path().join("data");
         for user in ["alice", "Zoë"] {

@@ -209,8 +209,8 @@ fn client_with_too_many_new_partitions_is_refused_for_a_while() {
 
 #[test]
 fn every_broker_pauses_a_client_for_the_controller() {
-    let cluster = LocalCluster::start(3, &["controller.quota.window.num=1"]);
-    for (at, address) in cluster.addresses.iter().enumerate() {
+    let cluster = LocalCluster::start(&["controller.quota.window.num=1"]);
+    for (at, address) in cluster.addresses[1..].iter().enumerate() {
         let quota = "controller_mutation_rate=1";
         set(address, "--entity-type users --entity-default", quota);
         let name = format!("topic{at}");

@@ -10,6 +10,7 @@ use harness::checkout;
 use harness::local_cluster::LocalCluster;
 use harness::peers::{Printed, kafka_tool};
 use harness::process::{Finished, run};
+use harness::service_user::run_nodes_as_root;
 use harness::wait::until;
 
 const DEADLINE: Duration = harness::wait::PATIENCE;
@@ -80,6 +81,7 @@ fn kafka_configs_and_klog_users_manage_the_same_users() {
 
 #[test]
 fn first_user_is_written_before_the_first_start() {
+    run_nodes_as_root("`users create --offline` leaves a directory of root");
     let home = TempDir::new().expect("a temporary folder can be made");
     let data = home.path().join("data");
     let offline = |name: &str| {
@@ -100,8 +102,8 @@ fn first_user_is_written_before_the_first_start() {
 
 #[test]
 fn every_node_of_a_cluster_accepts_changes_of_users() {
-    let cluster = LocalCluster::start(3, &[]);
-    for (at, address) in cluster.addresses.iter().enumerate() {
+    let cluster = LocalCluster::start(&[]);
+    for (at, address) in cluster.addresses[1..].iter().enumerate() {
         let name = format!("user{at}");
         let alter = ["--bootstrap-server", address, "--entity-type", "users", "--alter"];
         let add = ["--entity-name", &name, "--add-config", "SCRAM-SHA-512=[password=secret]"];

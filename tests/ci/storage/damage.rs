@@ -19,6 +19,7 @@ use harness::checkout;
 use harness::clients::librdkafka::Admin;
 use harness::klog_only::{KlogOnly, klog_with};
 use harness::raw::{Raw, batch_of};
+use harness::service_user::run_nodes_as_root;
 use harness::wait::until;
 
 const KAFKA_STORAGE_ERROR: i16 = 56;
@@ -225,6 +226,7 @@ fn offline_replicas(topic: &MetadataResponseTopic) -> Vec<i32> {
 
 #[test]
 fn flipped_bit_takes_only_its_partition_offline() {
+    run_nodes_as_root("`dump-segment --repair --in-place` leaves segments of root");
     use {Stop::*, Which::*};
     for (stop, which) in [(Term, Second), (Term, Last), (Kill9, Second), (Kill9, Last)] {
         let settings = [

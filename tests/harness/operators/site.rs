@@ -15,6 +15,7 @@ use crate::nodes::Nodes;
 use crate::peers::{java, kafka_tool};
 use crate::wait::until;
 
+/// Each holds every partition of the load, so that an action on any broker hits a replica.
 pub const BROKERS: [usize; 3] = [1, 2, 3];
 /// Nodes that are no part of the cluster at first.
 pub const SPARE: [usize; 2] = [7, 8];

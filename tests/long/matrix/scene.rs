@@ -20,6 +20,7 @@ use harness::cluster::node_disk::{cut_power, put_on};
 use harness::cluster::quorum_faults::with_snapshots;
 use harness::loads::cluster_load::{INTERNAL, assert_same_bytes, create, same_newest};
 use harness::raw::Raw;
+use harness::service_user::run_nodes_as_root;
 
 /// Where the nodes of a cluster run.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -46,6 +47,7 @@ impl Scene {
     /// Starts a cluster and the loads. Returns once all replicas are in sync. `None` if the kernel does not
     /// let us cut the power of a disk.
     pub fn start(row: &Row, random: StdRng) -> Option<Scene> {
+        run_nodes_as_root("the faults use faketime, disks and hosts of their own");
         let (mut network, mut disks) = (None, Vec::new());
         let configs = match row.place {
             Place::Processes => &[][..],

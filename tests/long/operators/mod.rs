@@ -17,6 +17,7 @@ use std::time::Instant;
 use harness::operators::site::{KAFKA, Kind, Site};
 use harness::operators::{ACTIONS, ALL, Action, TIERED};
 use harness::seed;
+use harness::service_user::run_nodes_as_root;
 use harness::wait::until;
 use rand::RngExt;
 
@@ -64,6 +65,7 @@ fn damaged_replica_heals_under_a_controller_of_kafka() {
 }
 
 fn run_case(case: &str) {
+    run_nodes_as_root("`cluster recover` leaves files of root, and the actions replace the bucket");
     let [kind, action, seed] = Vec::from_iter(case.split('/'))[..] else {
         panic!("KIND/ACTION/SEED")
     };

@@ -4,11 +4,13 @@ use harness::checkout;
 use harness::operators::site::{Kind, Site};
 use harness::peers::fetched;
 use harness::seed;
+use harness::service_user::run_nodes_as_root;
 use harness::tiered::files_below;
 use harness::wait::until;
 use rand::RngExt;
 
 fn upgrade(site: &mut Site) {
+    run_nodes_as_root("the released nodes share the bucket as root");
     site.program = checkout::binary().into();
     let mut old = Vec::from_iter(site.members().into_iter().filter(|node| site.is_klog(*node)));
     while !old.is_empty() {

@@ -60,7 +60,7 @@ fn hidden_topics_are_omissions_of_checks_and_changes() {
 
 #[test]
 fn stopped_node_ends_a_move_and_an_election_with_1() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     let stopped = nodes.leader();
     let running = stopped % 3 + 1;
     nodes.klog("topics create one -p 1 -r 1").text();

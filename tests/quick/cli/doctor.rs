@@ -195,8 +195,8 @@ fn acls_of_misspelt_users_and_patterns_are_found() {
 
 #[test]
 fn lost_majority_and_its_partitions_are_found() {
-    let mut nodes = Nodes::three_peers();
-    nodes.klog("topics create alone -p 3 -r 1").text();
+    let mut nodes = Nodes::of_peers();
+    nodes.klog("topics create alone -p 4 -r 1").text();
     let user = User::at(nodes.at(1)).with("--timeout 2s");
     for (lost, check) in [(3, "offline-partitions"), (2, "no-controller")] {
         nodes.kill(lost);

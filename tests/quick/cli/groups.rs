@@ -310,8 +310,8 @@ fn lag_of_all_groups_is_listed() {
 
 #[test]
 fn lag_is_unknown_while_a_partition_is_offline() {
-    let mut nodes = Nodes::three_peers();
-    nodes.klog("topics create spread -p 3 -r 1").text();
+    let mut nodes = Nodes::of_peers();
+    nodes.klog("topics create spread -p 4 -r 1").text();
     nodes.klog("groups reset g --topic spread --to earliest").text();
     assert_eq!(nodes.json("groups list --lag")[0]["lag"], 0);
     nodes.stop(nodes.leader());

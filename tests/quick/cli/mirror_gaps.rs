@@ -226,7 +226,7 @@ fn hidden_configs_cost_no_replica_and_excuse_no_loss() {
     let mut settings = Vec::from_iter(quick.iter().map(String::as_str));
     settings.push("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.push("allow.everyone.if.no.acl.found=true");
-    let (it, nodes) = (Sides::start(), LocalCluster::start(3, &settings));
+    let (it, nodes) = (Sides::start(), LocalCluster::start(&settings));
     let large = Cluster(nodes.bootstrap());
     large.run("cluster --wait 5m", "");
     large.run("acls create --allow User:* --do create,read,write,delete --on topic:sales*", "");

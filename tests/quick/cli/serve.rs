@@ -7,6 +7,7 @@ use std::os::unix::net::UnixDatagram;
 use harness::node_process::NodeProcess;
 use harness::process::Running;
 use harness::server::{Server, klog_assert, stderr};
+use harness::service_user::run_nodes_as_root;
 use harness::signal::{self, Signal};
 use harness::wait::PATIENCE;
 
@@ -59,9 +60,8 @@ fn service_manager_is_notified() {
     serve
         .args(["serve", "--listen", "127.0.0.1:0", "-q", "--data-dir"])
         .arg(data.path().join("data"))
-        .env("NOTIFY_SOCKET", &path)
-        .stdout(std::process::Stdio::null());
-    let _node = NodeProcess::spawn(&mut serve);
+        .env("NOTIFY_SOCKET", &path);
+    let _node = NodeProcess::serve(&mut serve, None);
     let mut buffer = [0; 64];
     let length = socket.recv(&mut buffer).expect("a message");
     assert_eq!(&buffer[..length], b"READY=1");
@@ -340,6 +340,7 @@ fn directory_with_two_names_is_refused_unchanged() {
 
 #[test]
 fn directory_of_kafka_3_6_gets_a_directory_id() {
+    run_nodes_as_root("a refused `klog serve` leaves a lock file of root");
     let data = tempfile::tempdir().expect("a folder");
     let file = data.path().join("meta.properties");
     let text = "#\n#Tue Mar 05 09:12:33 UTC 2024\nnode.id=1\nversion=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n";

@@ -203,7 +203,7 @@ fn aborted_and_deleted_records_are_skipped() {
 
 #[test]
 fn members_finish_a_queue_while_its_leader_is_killed() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.klog("consume t -g g --share -n 1").text();
     let member = || {
         let mut command = harness::checkout::klog();

@@ -97,7 +97,7 @@ fn topic_without_its_folder_leaves_the_trash() {
 
 #[test]
 fn topic_returns_to_a_node_that_was_away() {
-    let mut nodes = Nodes::three_peers();
+    let mut nodes = Nodes::of_peers();
     nodes.stop(3);
     nodes.write(50);
     nodes.klog("topics delete t --yes").text();
@@ -114,7 +114,7 @@ fn topic_returns_to_a_node_that_was_away() {
 
 #[test]
 fn replica_without_its_trash_does_not_empty_the_others() {
-    let nodes = Nodes::three_peers();
+    let nodes = Nodes::of_peers();
     let first = nodes.leader();
     nodes.klog("topics delete t --yes").text();
     let folder = until("the folder is in the trash", || trash_folders(&nodes, first).pop());

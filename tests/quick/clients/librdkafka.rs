@@ -5,8 +5,10 @@ use std::process::Command;
 use harness::broker::Broker;
 use harness::history::{Promise, RecordLocation, assert_none, check};
 use harness::local_cluster::LocalCluster;
+use harness::node_process::NodeProcess;
 use harness::ports::free_address;
 use harness::process::{Running, run};
+use harness::service_user::run_nodes_as_root;
 use harness::wait::{PATIENCE, until};
 use harness::{certificates, checkout, peers};
 
@@ -90,8 +92,8 @@ fn killed_broker_neither_loses_nor_repeats_a_record() {
 }
 
 #[test]
-fn three_nodes_keep_every_record_when_a_leader_dies() {
-    let cluster = LocalCluster::start(3, &[]);
+fn cluster_keeps_every_record_when_a_leader_dies() {
+    let cluster = LocalCluster::start(&[]);
     let bootstrap = cluster.bootstrap();
     let mut create = checkout::klog();
     create.args(["topics", "create", TOPIC, "-p", "3", "-r", "3", "-b", &bootstrap]);
@@ -156,6 +158,7 @@ fn only_committed_transactions_are_read() {
 
 #[test]
 fn login_over_tls_needs_the_right_password() {
+    run_nodes_as_root("`users create --offline` leaves a directory of root");
     let home = tempfile::tempdir().expect("a folder");
     let (folder, data, secured) = (home.path().display(), home.path().join("data"), free_address());
     certificates::make(home.path());
@@ -172,8 +175,7 @@ fn login_over_tls_needs_the_right_password() {
     ] {
         serve.args(["--set", setting]);
     }
-    let broker = Running::start(&mut serve, b"");
-    broker.wait_for_lines(1, PATIENCE);
+    let _node = NodeProcess::serve(&mut serve, None);
 
     let authority = format!("ssl.ca.location={folder}/ca.pem");
     let login = |password| {

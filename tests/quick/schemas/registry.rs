@@ -7,7 +7,7 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use harness::local_cluster::LocalCluster;
+use harness::local_cluster::{LocalCluster, NODES};
 use harness::ports::free_address;
 use harness::registry::{LISTENER_KEY, request};
 use harness::seed::rounds;
@@ -62,18 +62,19 @@ fn registry_refuses_oversized_and_deep_schemas() {
 }
 
 /// `--cluster` gives its nodes ports that follow each other.
-fn three_addresses() -> [String; 3] {
+fn consecutive_addresses() -> [String; NODES] {
     let port = |address: &String| address.rsplit(':').next().and_then(|it| it.parse::<u16>().ok());
-    until("three ports in a row are free", || {
-        let addresses = [(); 3].map(|()| free_address());
-        (port(&addresses[0])? + 2 == port(&addresses[2])?).then_some(addresses)
+    until("the ports in a row are free", || {
+        let addresses = [(); NODES].map(|()| free_address());
+        (port(&addresses[0])? + NODES as u16 - 1 == port(&addresses[NODES - 1])?)
+            .then_some(addresses)
     })
 }
 
 #[test]
 fn ids_stay_unique_and_readable_through_kill_9() {
-    let nodes = three_addresses();
-    let cluster = LocalCluster::start(3, &[&format!("{LISTENER_KEY}={}", nodes[0])]);
+    let nodes = consecutive_addresses();
+    let cluster = LocalCluster::start(&[&format!("{LISTENER_KEY}={}", nodes[0])]);
     let (answered, is_over) = (Mutex::new(Vec::new()), AtomicBool::new(false));
     let register = |client: usize| {
         for size in (client..).step_by(6).take_while(|_| !is_over.load(Relaxed)) {
@@ -81,14 +82,14 @@ fn ids_stay_unique_and_readable_through_kill_9() {
             let (path, body) =
                 (format!("POST /subjects/s{}/versions", size % 4), json!({ "schema": schema }));
             let id = until("a registration is answered", || {
-                match request(&nodes[client % 3], &path, &body) {
+                match request(&nodes[client % NODES], &path, &body) {
                     Ok((200, answer)) => answer["id"].as_i64(),
                     Ok((status, answer)) if status != 500 => panic!("{answer}"),
                     _ => None,
                 }
             });
             // Another node knows the schema at once, unless it is down.
-            let other = &nodes[(client + 1) % 3];
+            let other = &nodes[(client + 1) % NODES];
             if let Ok((status @ ..500, answer)) =
                 request(other, &format!("GET /schemas/ids/{id}"), &Value::Null)
             {

@@ -19,6 +19,7 @@ fn start_peer(nodes: &mut Nodes, node: usize) {
     );
 }
 
+/// Every node holds every partition, because the tests watch the local tier of each node.
 fn three_peers() -> Nodes {
     let mut nodes = Nodes::new();
     (1..=3).for_each(|node| start_peer(&mut nodes, node));

@@ -6,6 +6,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::sync::mpsc::Receiver;
 
+use harness::service_user;
 use harness::tiered::*;
 use harness::wait::until;
 use klog::base::ErrorCode;
@@ -48,6 +49,7 @@ fn empty_bucket_is_no_reason_to_skip_records() {
     let id = id.unwrap();
     let copy = bucket(&nodes).join(id.strip_prefix(nodes.path("away")).unwrap());
     fs::create_dir(copy.parent().unwrap()).unwrap();
+    service_user::give(&bucket(&nodes));
     fs::copy(id, copy).unwrap();
     nodes.until_logged(1, "partition.json is missing");
     raw.fill(100..150);

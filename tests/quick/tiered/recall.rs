@@ -1,5 +1,6 @@
 //! A topic comes back from the bucket to the disks, as docs/tiered-storage.md describes.
 
+use harness::service_user::run_nodes_as_root;
 use harness::tiered::{lines, logs_below};
 use harness::wait::until;
 
@@ -7,6 +8,7 @@ use super::{bucket, start, url, with_records};
 
 #[test]
 fn recalled_topic_keeps_all_records_without_its_bucket() {
+    run_nodes_as_root("`topics recall` leaves segments of root");
     let (mut nodes, _) = with_records(300);
     nodes.klog("topics trim t --before 15 --yes").text();
     let off = "topics alter t -c remote.storage.enable=false -c remote.log.delete.on.disable=true";
