@@ -426,6 +426,11 @@ impl Client {
         }
     }
 
+    /// The address at which the client reaches a broker of the newest metadata.
+    pub(super) fn address_of(&self, id: i32) -> Option<String> {
+        self.shared.address_of(id)
+    }
+
     /// Waits for the backoff. Returns false if the error is permanent or the time is up.
     pub(super) async fn pause_before_retry(
         &self,
@@ -458,17 +463,20 @@ pub(super) fn topic_error(topic: &TopicName, code: ErrorCode) -> ClientError {
 }
 
 impl ClientShared {
+    fn address_of(&self, id: i32) -> Option<String> {
+        let address = self.cluster.borrow().brokers.get(&id)?.address();
+        Some(self.config.broker_address.clone().unwrap_or(address))
+    }
+
     async fn broker(
         &self,
         id: i32,
         purpose: Purpose,
     ) -> Result<Arc<RequestConnection>, ConnectionError> {
-        let address = self.cluster.borrow().brokers.get(&id).map(super::cluster::Broker::address);
-        let address = address.ok_or_else(|| ConnectionError::Resolve {
+        let address = self.address_of(id).ok_or_else(|| ConnectionError::Resolve {
             address: format!("broker {id}"),
             cause: None,
         })?;
-        let address = self.config.broker_address.clone().unwrap_or(address);
         let endpoint = {
             let mut endpoints = self.endpoints.lock();
             let new = |address: &String| match purpose {

@@ -107,7 +107,7 @@ impl QuorumMembership {
         listeners: (&[Arc<Listener>], &SaslListeners),
         waiting: &Waiting,
     ) -> Result<(), StartError> {
-        if !self.has_others() || Protection::Branches.is_off() {
+        if listeners.0.is_empty() || Protection::Branches.is_off() {
             return Ok(());
         }
         let (shared, address) = ((config.clone(), os.clone()), self.own_address());
@@ -122,7 +122,8 @@ impl QuorumMembership {
         };
         let _lobby = Lobby::open(config, os, listeners, says, suspect.facts.clone());
         let (begun, mut pause) = (Instant::now(), Duration::ZERO);
-        loop {
+        // The first node of a cluster that others have joined lists no controller to ask.
+        while self.has_others() {
             let answers = survey(&self.addresses(), &self.connection).await;
             match suspect.step(&answers, begun.elapsed() >= GATHER) {
                 Step::Start => break,
@@ -143,6 +144,9 @@ impl QuorumMembership {
             sleep_until(begun + outdated_leader_wait(config)).await;
         }
         let old = suspect.old_address.filter(|_| !suspect.is_new_copy);
+        if !self.has_others() {
+            return Ok(());
+        }
         let twin = self.twin_among(config.node_id, &suspect.cluster_id, old.as_slice()).await;
         twin.map_or(Ok(()), |reason| Err(retirement::retire(config, os, reason).into()))
     }

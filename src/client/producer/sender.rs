@@ -95,6 +95,7 @@ impl Sender {
                     let cluster = updates.borrow_and_update().clone();
                     for_active(&mut self.senders, &self.active, |it| it.on_metadata(&cluster));
                     self.shared.add_partitions_to_topics();
+                    self.close_outdated_connections();
                 }
                 () = self.shared.wakeup.notified() => {}
                 () = sleep_until(wake_at) => {}
@@ -159,6 +160,17 @@ impl Sender {
                 if !self.send_one(leader, &connection, &senders, &cluster, now) {
                     break;
                 }
+            }
+        }
+    }
+
+    /// Another broker may answer at the address that a broker had.
+    fn close_outdated_connections(&self) {
+        for (id, state) in &self.brokers {
+            if let Some(connection) = &state.connection
+                && self.shared.client.address_of(*id).is_some_and(|it| it != connection.address())
+            {
+                connection.close();
             }
         }
     }

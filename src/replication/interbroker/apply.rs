@@ -39,6 +39,10 @@ impl Fetched {
         self.data.records.as_ref().map_or(0, Records::len)
     }
 
+    pub(crate) fn raises_start(&self) -> bool {
+        self.data.log_start_offset > self.position.log_start.get()
+    }
+
     /// Whether the logs have parted.
     pub(crate) fn truncates(&self) -> bool {
         self.data.diverging_epoch.end_offset >= 0

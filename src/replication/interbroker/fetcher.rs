@@ -336,6 +336,8 @@ impl Fetcher {
         }
         let bytes: usize = fetched.iter().map(Fetched::bytes).sum();
         let is_long = bytes > APPENDED_AT_ONCE || fetched.iter().any(Fetched::truncates);
+        let trimmed = fetched.iter().filter(|it| it.raises_start()).map(|it| it.partition.clone());
+        let trimmed = Vec::from_iter(trimmed);
         let context = self.context.clone();
         let outcomes = if is_long {
             let apply = move || apply_all(&context, fetched);
@@ -346,8 +348,24 @@ impl Fetcher {
         if let Touched::Some(touched, _) = &mut self.touched {
             touched.extend(outcomes.iter().map(|(key, _)| *key));
         }
+        if !trimmed.is_empty() {
+            self.store_starts(&trimmed).await;
+        }
         for (key, outcome) in self.flush(outcomes).await {
             self.settle(key, outcome).await;
+        }
+    }
+
+    /// The next fetch confirms a trim, so a restart must find the new starts. Only the checkpoint has
+    /// one that lies inside a segment.
+    async fn store_starts(&self, trimmed: &[Arc<Partition>]) {
+        let starts_in_segment = |partition: &Arc<Partition>| {
+            let log = partition.log();
+            log.start() > log.first_base()
+        };
+        if trimmed.iter().any(starts_in_segment) {
+            let partitions = self.context.partitions.clone();
+            self.context.tasks.blocking(move || partitions.checkpoint()).await;
         }
     }
 

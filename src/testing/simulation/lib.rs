@@ -21,8 +21,10 @@
 //!
 //! The seed decides everything, so each run can be replayed.
 
+pub mod cluster;
 mod counts;
 pub mod log;
+mod machine;
 mod network;
 mod panics;
 pub mod raft;

@@ -34,6 +34,11 @@ pub(crate) fn catch<R>(work: impl FnOnce() -> R) -> Result<R, Panic> {
     done.map_err(|_| panic.unwrap_or_default())
 }
 
+/// The last panic within the running [`catch`] that other code has caught.
+pub(crate) fn take_panic() -> Option<Panic> {
+    CAUGHT.with_borrow_mut(|caught| caught.as_mut()?.take())
+}
+
 /// Returns false for a panic outside [`catch`].
 fn note(panic: &PanicHookInfo) -> bool {
     CAUGHT.with_borrow_mut(|caught| {

@@ -32,12 +32,14 @@ pub(crate) trait Simulated {
 
 /// Lets a world live, and reports a panic as a finding.
 pub(crate) fn observe(mut world: impl Simulated) -> Report {
-    let finding = catch(|| world.run_to_end()).unwrap_or_else(|panic| Some(found(panic)));
+    let finding = catch(|| world.run_to_end()).unwrap_or_else(|panic| Some(panic.into()));
     Report { time_ms: world.elapsed_ms(), events: world.events(), finding }
 }
 
-fn found(Panic { message, place }: Panic) -> Finding {
-    let is_check = place.contains("src/testing/simulation/");
-    let invariant = if is_check { "MatchesModel" } else { "NoPanic" };
-    Finding { invariant: invariant.to_owned(), detail: format!("{message}\n{place}") }
+impl From<Panic> for Finding {
+    fn from(Panic { message, place }: Panic) -> Finding {
+        let is_check = place.contains("src/testing/simulation/");
+        let invariant = if is_check { "MatchesModel" } else { "NoPanic" };
+        Finding { invariant: invariant.to_owned(), detail: format!("{message}\n{place}") }
+    }
 }

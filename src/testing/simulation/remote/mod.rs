@@ -11,4 +11,5 @@ mod store;
 mod world;
 
 pub use klog_remote::Sabotage;
+pub(crate) use store::SimStore;
 pub use world::World;
