@@ -168,7 +168,6 @@ const _: () = { use klog::simulation::log::{FOLDER, Running, StartError, StoredB
 const _: () = { use klog::simulation::log::batches::{Produced, random, transactional}; };
 const _: () = { use klog::simulation::raft::{Invariant, Sabotage, Settings, Violation, World}; };
 const _: () = { use klog::simulation::remote::{Sabotage, World}; };
-const _: () = { use klog::simulation::replication::{Invariant, Sabotage, Settings, TOPIC_ID, Violation, World, partition}; };
 const _: () = { use klog::telemetry::{ClientInstance, Sample, Series, Subscription, Telemetry, TelemetryCounts}; };
 const _: () = { use klog::testing::{Broker}; };
 const _: () = { use klog::txn::{EndDecision, EndRequest, InitDecision, InitRequest, ProducerIdAndEpoch, RecordError, Rejection, Transaction,

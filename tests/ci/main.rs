@@ -28,5 +28,6 @@ mod managed;
 mod parity;
 mod schemas;
 mod security;
+mod simulation;
 
 use ahead::*;

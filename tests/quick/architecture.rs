@@ -134,6 +134,24 @@ fn crates_of_the_library_have_the_shared_lints() {
     }
 }
 
+/// Clippy has the other rules of `src/clippy.toml`.
+#[test]
+fn simulated_crates_poll_their_branches_in_order() {
+    let is_simulated = |row: &Crate| {
+        read(&format!("{}/lib.rs", row.folder)).contains("clippy::disallowed_methods")
+    };
+    let simulated = Vec::from_iter(crates().into_values().filter(is_simulated));
+    let of_nodes = ["broker", "replication", "coordinators", "client"];
+    for row in crates().into_values().filter(|row| of_nodes.contains(&row.wing.as_str())) {
+        assert!(simulated.contains(&row), "{} lacks the lints of a simulation", row.folder);
+    }
+    for (path, code) in simulated.iter().flat_map(|row| shipped_sources(&row.folder)) {
+        let is_biased =
+            |rest: &str| rest.split(';').next().is_some_and(|it| it.ends_with("biased"));
+        assert!(code.split("select! {").skip(1).all(is_biased), "in {}", path.display());
+    }
+}
+
 #[test]
 fn every_crate_has_crate_docs() {
     for Crate { folder, .. } in crates().into_values() {

@@ -13,21 +13,20 @@ use klog_console::signals::interruptible;
 use klog_simulation::{Counts, Finding, Report, Subject, Trace};
 use serde::Serialize;
 
-/// Simulate faults in klog's log, replicas and quorum; check invariants
+/// Run whole clusters through simulated faults, and check klog's promises
 ///
-/// These parts of klog run with simulated disks, network and clock, through power cuts, kills, lost
-/// messages and elections. Stand-ins replace the broker and the controller around them. A run opens
-/// no socket and writes no file. The seed decides everything that happens, so the same version of
-/// klog repeats a run exactly, on any machine.
+/// Real nodes and clients run with simulated disks, network and clock, through power cuts, kills,
+/// partitions and an operator's mistakes. A run opens no socket and writes no file. The seed decides
+/// everything that happens, so the same version of klog repeats a run exactly.
 #[derive(clap::Args, Debug)]
 #[command(
-    after_long_help = "With -v, klog prints the events of each run to stderr, with the simulated time in ms.
+    after_long_help = "With -v, klog prints the events of each run to stderr, with the simulated time in ms; -vv adds the nodes' debug logs.
 The exit code is 1 if anything did not hold. A bug report needs the printed command and the version of klog.
 
 Examples:
   klog simulate 7
-  klog simulate 7 raft -v
-  klog simulate 1 replication --seeds 1000"
+  klog simulate 7 cluster -v
+  klog simulate 1 cluster --seeds 100"
 )]
 pub struct Args {
     /// Any number from 0 to 2⁶⁴−1
@@ -48,7 +47,7 @@ pub struct Args {
 enum Name {
     /// The metadata quorum: elections, snapshots and changes of the voters
     Raft,
-    /// The replicas of a partition, with producers and consumers
+    /// Clusters whose clients only write and read partitions
     Replication,
     /// A log that recovers from power cuts and disk faults
     Log,
@@ -56,6 +55,8 @@ enum Name {
     LogReplica,
     /// A tiered partition whose bucket delays, fails and loses answers
     Remote,
+    /// Whole nodes with their clients, through all faults and an operator's mistakes
+    Cluster,
 }
 
 impl From<Name> for Subject {
@@ -66,6 +67,7 @@ impl From<Name> for Subject {
             Name::Log => Subject::Log,
             Name::LogReplica => Subject::LogReplica,
             Name::Remote => Subject::Remote,
+            Name::Cluster => Subject::Cluster,
         }
     }
 }
@@ -92,11 +94,12 @@ struct Sum {
 }
 
 pub fn run(args: Args, log: &LogArgs) -> anyhow::Result<()> {
-    let (traces, shown) = (log.verbose > 0, logging::wants_progress(log));
-    interruptible(move || simulate(&args, traces, shown && !traces))
+    let verbosity = log.verbose;
+    let shown = logging::wants_progress(log) && verbosity == 0;
+    interruptible(move || simulate(&args, verbosity, shown))
 }
 
-fn simulate(args: &Args, traces: bool, shown: bool) -> anyhow::Result<()> {
+fn simulate(args: &Args, verbosity: u8, shown: bool) -> anyhow::Result<()> {
     let subjects = args.name.map_or(Subject::ALL.to_vec(), |name| vec![name.into()]);
     let is_json = args.format == LineFormat::Json;
     let mut screen = Screen::new(shown && !is_json);
@@ -105,8 +108,12 @@ fn simulate(args: &Args, traces: bool, shown: bool) -> anyhow::Result<()> {
         let mut sum = Sum::default();
         for seed in (0..args.seeds).map(|more| args.seed.wrapping_add(more)) {
             screen.show(|| format!("{}: run {} of {}", subject.name(), sum.runs + 1, args.seeds));
-            let report =
-                subject.run(seed, if traces { trace(subject, seed) } else { Trace::default() });
+            let trace = match verbosity {
+                0 => Trace::default(),
+                1 => trace(subject, seed),
+                _ => trace(subject, seed).detailed(),
+            };
+            let report = subject.run(seed, trace);
             sum.add(&report);
             if report.finding.is_some() {
                 failed += 1;

@@ -1,7 +1,9 @@
 //! The clients that a node remembers, by user. One user may fill all places and series while no
 //! other needs them. At a limit, the user with the most gives way.
 
-use std::collections::{BTreeMap, BinaryHeap, HashMap};
+use std::collections::{BTreeMap, BinaryHeap};
+
+use klog_base::HashMap;
 
 use super::otlp::{Sample, Series};
 use super::subscription::ClientInstance;

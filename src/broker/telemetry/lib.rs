@@ -1,6 +1,8 @@
 //! The metrics that clients push (KIP-714): who has to push which, and the newest values. Pure: the
 //! caller passes the time of a steady clock.
 
+#![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod instances;
 mod otlp;
 mod subscription;
@@ -8,15 +10,14 @@ mod subscription;
 mod tests;
 
 use core::net::SocketAddr;
-use std::collections::{BTreeMap, HashMap};
-
-use parking_lot::Mutex;
+use std::collections::BTreeMap;
 
 pub use self::otlp::{Sample, Series};
 pub use self::subscription::{ClientInstance, Subscription};
 
 use self::instances::{Instance, Instances};
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, HashMap, TopicId};
+use klog_os::sync::Mutex;
 use klog_record::codec::decompress;
 use klog_record::{Codec, DecompressError};
 use klog_wire::push_telemetry::PushTelemetryRequest;

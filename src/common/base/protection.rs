@@ -54,6 +54,16 @@ pub enum Protection {
     SessionEpochs,
     /// A trim in the bucket waits for the followers.
     TieredTrims,
+    /// Only a replica with all committed records is elected.
+    Elections,
+    /// A broker that may have lost records leaves the ISR when it registers.
+    Restarts,
+    /// Nothing is committed while too few replicas are in sync.
+    MinIsr,
+    /// A replica begins with its stored high watermark, and not with the end of its log.
+    StoredWatermarks,
+    /// A fetch with `read_committed` names the aborted transactions.
+    AbortedLists,
 }
 
 thread_local! {

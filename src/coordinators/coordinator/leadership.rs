@@ -55,16 +55,17 @@ impl Leadership {
     }
 
     /// The records that an answer with the partition's state has to wait for: those above the high
-    /// watermark may be lost.
+    /// watermark, and those that wait for their flush, may be lost.
     pub fn until_committed(&self) -> Durable {
         let replica = self.partition.replica();
         let up_to = replica.log.end();
         let leads = replica.leader().is_some_and(|leader| leader.epoch() == self.epoch);
-        if leads && replica.log.high_watermark() >= up_to {
+        let flush = replica.log.unflushed() >= replica.log.config().flush_messages;
+        if leads && replica.log.high_watermark() >= up_to && !flush {
             return None;
         }
         let (partition, epoch) = (self.partition.clone(), self.epoch);
-        Some(Unacknowledged { partition, up_to, epoch, flush: false, replicate: true })
+        Some(Unacknowledged { partition, up_to, epoch, flush, replicate: true })
     }
 
     /// Appends a coordinator's batch, if the leadership in which the coordinator made its decision

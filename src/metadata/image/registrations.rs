@@ -10,7 +10,7 @@ use super::records::nodes::{
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
 use super::transition::{Election, Rules, Transition};
 use super::{METADATA_VERSION_FEATURE, MetadataRecord};
-use klog_base::{ErrorCode, TopicId};
+use klog_base::{ErrorCode, Protection, TopicId};
 
 /// A log directory that no replica can have. Kafka reserves the first ids for such meanings.
 const fn reserved(number: u8) -> TopicId {
@@ -116,7 +116,9 @@ pub(super) fn join(
             broker.fenced = true;
             if let Some(known) = known {
                 let id = known.broker_id;
-                let lost = (joining.previous_epoch != known.broker_epoch).then_some(id);
+                let is_whole =
+                    joining.previous_epoch == known.broker_epoch || Protection::Restarts.is_off();
+                let lost = (!is_whole).then_some(id);
                 let change = Change { removed: Some(id), lost, ..Change::default() };
                 records = change_partitions(image, &change, |partition| has(partition, id));
             }

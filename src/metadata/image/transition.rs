@@ -8,7 +8,7 @@ use super::image::{ConfigResource, Image, Topic};
 use super::min_isr::{MIN_ISR, tracks_elr};
 use super::reassignment;
 use super::records::topics::{PartitionChangeRecord, PartitionRecord};
-use klog_base::{Order as _, TopicId};
+use klog_base::{Order as _, Protection, TopicId};
 
 /// There is no leader.
 pub(super) const NO_LEADER: i32 = -1;
@@ -185,7 +185,7 @@ impl Transition<'_> {
         let clean = |leader| Elected { leader, unclean: false };
         let is_valid = |id: &i32| {
             let has_all = self.isr.contains(id) || self.isr.is_empty() && elr.contains(id);
-            has_all && (rules.may_lead)(*id)
+            (has_all || Protection::Elections.is_off()) && (rules.may_lead)(*id)
         };
         let (current, preferred) = (self.partition.leader, self.replicas.first());
         if self.election == Election::Preferred

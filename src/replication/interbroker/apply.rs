@@ -39,8 +39,10 @@ impl Fetched {
         self.data.records.as_ref().map_or(0, Records::len)
     }
 
-    pub(crate) fn raises_start(&self) -> bool {
-        self.data.log_start_offset > self.position.log_start.get()
+    /// Whether the log start rises, or comes to lie inside the first batch of an empty log.
+    pub(crate) fn moves_start(&self) -> bool {
+        let FetchPosition { offset, log_start, .. } = self.position;
+        self.data.log_start_offset > log_start.get() || offset == log_start && self.bytes() > 0
     }
 
     /// Whether the logs have parted.

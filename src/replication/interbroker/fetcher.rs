@@ -336,7 +336,7 @@ impl Fetcher {
         }
         let bytes: usize = fetched.iter().map(Fetched::bytes).sum();
         let is_long = bytes > APPENDED_AT_ONCE || fetched.iter().any(Fetched::truncates);
-        let trimmed = fetched.iter().filter(|it| it.raises_start()).map(|it| it.partition.clone());
+        let trimmed = fetched.iter().filter(|it| it.moves_start()).map(|it| it.partition.clone());
         let trimmed = Vec::from_iter(trimmed);
         let context = self.context.clone();
         let outcomes = if is_long {

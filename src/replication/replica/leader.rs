@@ -182,7 +182,7 @@ impl Leader {
     /// needs all of them.
     pub fn has_min_isr(&self, min_isr: i32) -> bool {
         let wanted = usize::try_from(min_isr).unwrap_or(0).min(self.replicas.len());
-        self.isr.len() >= wanted
+        self.isr.len() >= wanted || Protection::MinIsr.is_off()
     }
 
     /// Whether another broker has a replica.

@@ -2,9 +2,8 @@
 //! is, and decides the high watermark and which replicas are in sync. A follower appends what its
 //! leader has, and truncates what its leader never had.
 //!
-//! The module has no lock, no task, no socket and no clock: the broker and the simulation drive the
-//! same code. The controller decides who leads ([`Assignment`]) and confirms each change of the
-//! in-sync replicas ([`IsrChange`]).
+//! The module has no lock, no task, no socket and no clock. The controller decides who leads
+//! ([`Assignment`]) and confirms each change of the in-sync replicas ([`IsrChange`]).
 
 #![cfg_attr(not(test), warn(clippy::disallowed_methods, clippy::disallowed_types))]
 

@@ -1,11 +1,9 @@
-//! Simulations of klog under faults, and the simulated cluster that they run in: time, a
-//! scheduler and a network, without threads. The machines of the nodes are those of `os::sim`.
+//! Simulations of klog under faults. [`Subject`] lists them. `klog simulate` runs them, and so do the
+//! tests, which also remove single protections to see the checks find that.
 //!
-//! [`Subject`] lists the simulations. `klog simulate` runs them, and so do the tests, which also
-//! remove single protections ([`raft::Sabotage`], [`replication::Sabotage`]) to see the checkers
-//! find that.
-//!
-//! A simulation defines its events, among them the messages between nodes, and handles one after
+//! [`cluster`] runs whole nodes and clients on the machines of `machine/`. The others each drive one
+//! part far harder than a cluster can: the quorum's state machine, a log, the uploads to a bucket.
+//! Such a simulation defines its events, among them the messages between nodes, and handles one after
 //! the other:
 //!
 //! ```
@@ -29,7 +27,6 @@ mod network;
 mod panics;
 pub mod raft;
 pub mod remote;
-pub mod replication;
 mod report;
 mod schedule;
 mod subject;

@@ -1,8 +1,6 @@
 //! An empty disk knows nothing and decides nothing, and a file cannot change who the voters are.
 
 use std::fs;
-use std::thread;
-use std::time::Duration;
 
 use harness::nodes::Nodes;
 use harness::wait::until;
@@ -62,46 +60,6 @@ fn two_empty_voters_do_not_outvote_the_third() {
     nodes.until_logged(3, "needs a majority");
     assert!((1..=3).all(|node| !nodes.listens(node)));
     assert_eq!(nodes.stored(&nodes.dir(3).join("t-0")), 100);
-}
-
-#[test]
-fn fixed_voter_with_a_new_disk_votes_again_after_its_copy() {
-    let mut nodes = Nodes::of_voters();
-    nodes.wipe(1);
-    nodes.start_voter(1);
-    nodes.until_listening(1);
-    nodes.assert_healed(&[1]);
-    nodes.until_logged(1, "copied the cluster's metadata");
-    nodes.kill(2);
-    nodes.klog("topics create later -r 1").text();
-}
-
-/// With their lost disk, the two others may have elected another leader, and committed more.
-#[test]
-fn restored_voter_does_not_keep_an_isolated_leader_active() {
-    let mut nodes = Nodes::new();
-    let start = |nodes: &mut Nodes, node| {
-        let (own, voters) = (nodes.as_kafka(node), nodes.voters());
-        let timeout = "--set controller.quorum.fetch.timeout.ms=3000";
-        nodes.start(node, &format!("{own} {timeout} --set controller.quorum.voters={voters}"));
-    };
-    (1..=3).for_each(|node| start(&mut nodes, node));
-    (1..=3).for_each(|node| nodes.until_listening(node));
-    nodes.fill();
-    let leader = until("a controller leads", || {
-        nodes.json("cluster quorum").iter().find(|it| it["role"] == "leader")?["node"].as_u64()
-    }) as usize;
-    let (restored, absent) = (leader % 3 + 1, (leader + 1) % 3 + 1);
-    [restored, absent].into_iter().for_each(|node| nodes.kill(node));
-    nodes.restore(restored, &nodes.back_up(restored));
-    // On a busy machine, the leader may notice its timeout late.
-    thread::sleep(Duration::from_secs(2));
-    start(&mut nodes, restored);
-    nodes.until_logged(restored, "is a copy");
-    assert!(!nodes.klog("topics create fork -r 1 --timeout 2s").ok);
-    start(&mut nodes, absent);
-    [restored, absent].into_iter().for_each(|node| nodes.until_listening(node));
-    nodes.assert_healed(&[1, 2, 3]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A fraction of the operators' matrix. `tests/run --long operators` has all of it.
+//! The actions of operators that the simulation lacks. `tests/run --long operators` has the whole matrix.
 
 use harness::operators::Action;
 use harness::operators::site::{Kind, Site};
@@ -12,13 +12,8 @@ fn take(kind: Kind, actions: &[&str]) {
 }
 
 #[test]
-fn peers_survive_lost_and_restored_files() {
-    take(Kind::Peers, &["folder removed", "first segment removed", "restored, started first"]);
-}
-
-#[test]
-fn fixed_voters_survive_a_rollback_and_a_full_disk() {
-    take(Kind::Voters, &["rolled back", "rolled back, alone", "full disk of a leader"]);
+fn peers_survive_a_lost_first_segment() {
+    take(Kind::Peers, &["first segment removed"]);
 }
 
 #[test]
@@ -30,11 +25,6 @@ fn brokers_survive_changes_while_they_are_away() {
 fn forks_and_copies_stay_apart_from_their_cluster() {
     run_nodes_as_root("`cluster recover` leaves files of root");
     take(Kind::Peers, &["backup beside the original", "recovered twice"]);
-}
-
-#[test]
-fn restored_controllers_give_no_producer_id_twice() {
-    take(Kind::Separate, &["controllers restored"]);
 }
 
 #[test]

@@ -3,31 +3,6 @@
 use harness::nodes::Nodes;
 use harness::wait::until;
 
-/// The two nodes beside the leader.
-fn followers(leader: usize) -> [usize; 2] {
-    [leader % 3 + 1, (leader + 1) % 3 + 1]
-}
-
-#[test]
-fn restored_snapshot_does_not_lead() {
-    let mut nodes = Nodes::of_peers();
-    let leader = nodes.leader();
-    let [first, restored] = followers(leader);
-    let copy = nodes.snapshot(restored);
-    nodes.write(900);
-    // The restored node is the last follower in sync, so it is eligible.
-    nodes.stop(first);
-    [restored, leader].into_iter().for_each(|node| nodes.kill(node));
-    nodes.restore(restored, &copy);
-    for node in [restored, first] {
-        nodes.start_peer(node);
-    }
-    nodes.until_logged(restored, "is a copy");
-    nodes.start_peer(leader);
-    (1..=3).for_each(|node| nodes.until_listening(node));
-    nodes.assert_healed(&[1, 2, 3]);
-}
-
 #[test]
 fn commit_below_min_isr_is_refused_at_once() {
     let mut nodes = Nodes::fully_replicated("the stopped node must have the offsets of the group");

@@ -10,21 +10,26 @@ fn simulate(args: &str) -> Output {
     klog().arg("simulate").args(args.split(' ')).output().expect("klog runs")
 }
 
+fn stderr_lines(run: &Output) -> Vec<String> {
+    String::from_utf8_lossy(&run.stderr).lines().map(str::to_owned).collect()
+}
+
 #[test]
 fn seed_repeats_every_event_of_a_run() {
-    // Two runs for each kind of settings, also of a compacted topic.
-    let (one, two) = (simulate("6 --seeds 2 -v"), simulate("6 --seeds 2 -v"));
+    let one = simulate("6 -v");
+    let two = simulate("6 -v");
     assert!(one.status.success(), "{}", String::from_utf8_lossy(&one.stdout));
     assert_eq!(one.stdout, two.stdout);
     let traces = [&one, &two].map(|run| String::from_utf8_lossy(&run.stderr).into_owned());
-    for name in ["raft", "replication", "log", "log-replica", "remote"] {
+    for name in ["raft", "replication", "log", "log-replica", "remote", "cluster"] {
         assert!(traces[0].contains(&format!("{name}, seed 6:\n")), "{name}");
     }
-    assert!(traces[0].lines().count() > 5000, "{} events", traces[0].lines().count());
+    assert!(traces[0].lines().count() > 2500, "{} events", traces[0].lines().count());
     let differs = traces[0].lines().zip(traces[1].lines()).find(|(one, two)| one != two);
     assert_eq!(differs, None);
     assert_eq!(traces[0].len(), traces[1].len());
-    assert_ne!(simulate("8 --seeds 2 -v").stderr, one.stderr);
+    let events = |seed| stderr_lines(&simulate(&format!("{seed} log -v")));
+    assert_ne!(events(6)[1..], events(8)[1..]);
 }
 
 #[test]

@@ -1,17 +1,19 @@
 //! Runs klog's simulations for many seeds, and checks with negative controls that they find faults.
 //! `src/testing/simulation/` has the simulations; `src/common/os/sim/` describes what a crash may do.
 //!
-//! `KLOG_LONG=1` runs thousands of seeds, `KLOG_SEEDS=n` sets their number, and `KLOG_SEED=n`
-//! replays one; together the last two run several seeds from one on. `KLOG_TRACE=1` prints what
-//! happens. `klog simulate` runs the same simulations.
+//! The seeds follow the commit. `KLOG_LONG=1` runs thousands, `KLOG_SEEDS=n` sets their number, and
+//! `KLOG_SEED=n` replays one. `KLOG_TRACE=1` prints what happens. `klog simulate` runs the same
+//! simulations.
 
+mod cluster;
 mod compaction;
 mod damage;
 mod forensics;
 mod raft;
 mod remote;
-mod replication;
+mod replica;
 
+use harness::seed::{self, is_long};
 use klog::simulation::{Counts, Subject, Trace};
 
 #[test]
@@ -64,23 +66,20 @@ fn replica_survives_seed_1988() {
 /// Together they must have all `events`.
 fn run(subject: Subject, few_or_many: std::ops::Range<u64>, events: &[&str]) {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
-    let is_long = std::env::var_os("KLOG_LONG").is_some();
-    let usual = if is_long { few_or_many.end } else { few_or_many.start };
-    let (first, count) = match number("KLOG_SEED") {
-        Some(seed) => (seed, number("KLOG_SEEDS").unwrap_or(1)),
-        None => (0, number("KLOG_SEEDS").unwrap_or(usual)),
-    };
+    let usual = if is_long() { few_or_many.end } else { few_or_many.start };
+    let seeds = seed::seeds(number("KLOG_SEEDS").unwrap_or(usual));
+    let count = seeds.end - seeds.start;
     let trace = match std::env::var_os("KLOG_TRACE") {
         Some(_) => Trace::to(|now_ms, event| eprintln!("{now_ms:6} {event}")),
         None => Trace::default(),
     };
     let (begun, mut counts, mut failed) =
         (std::time::Instant::now(), Counts::default(), Vec::new());
-    for seed in first..first + count {
+    for seed in seeds {
         let report = subject.run(seed, trace.clone());
         counts.add_all(&report.events);
         if let Some(finding) = report.finding {
-            eprintln!("seed {seed} breaks {}: {}", finding.invariant, finding.detail);
+            eprintln!("KLOG_SEED={seed} breaks {}: {}", finding.invariant, finding.detail);
             failed.push(seed);
         }
     }

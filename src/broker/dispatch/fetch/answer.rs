@@ -43,7 +43,9 @@ pub(crate) fn answer(
             || is_urgent(&data)
             || last_reported != Some(offsets);
         if plan.session_id != 0 {
-            let reported = offsets;
+            // A follower that has to truncate ignores the high watermark of that response.
+            let high_watermark = if is_urgent(&data) { -1 } else { offsets.high_watermark };
+            let reported = ReportedOffsets { high_watermark, ..offsets };
             served.push(Served { number, reported, has_records, is_settled, is_watched });
         }
         if plan.incremental && !has_changes {

@@ -6,7 +6,7 @@ use super::FetchOptions;
 use super::preferred_replica::preferred_replica;
 use super::prepare::Preparation;
 use crate::{Node, partition_lookup};
-use klog_base::{ErrorCode, LeaderEpoch, Offset};
+use klog_base::{ErrorCode, LeaderEpoch, Offset, Protection};
 use klog_log::{AbortedTxn, LogSlice, Read};
 use klog_partition::{FetchPosition, Partition, PartitionKey};
 use klog_remote::RemoteBatches;
@@ -163,6 +163,7 @@ pub(crate) fn read(
                 && from >= bound
                 && options.follower.is_none_or(|follower| has_everything(&replica, follower.id));
             drop(replica);
+            let aborted = aborted.filter(|_| !Protection::AbortedLists.is_off());
             data.aborted_transactions =
                 aborted.map(|aborted| aborted.into_iter().map(transaction).collect());
             Ok(PartitionRead { data, slice, is_throttled, is_settled })

@@ -8,7 +8,7 @@ use klog_config::{BrokerConfig, Listener, Topology};
 use klog_log::{MetaProperties, MetaPropertiesFile, read_meta_properties};
 use klog_net::ConnectionError;
 use klog_os::Os;
-use klog_quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, find_cluster};
+use klog_quorum::{JoinError, JoinLinks, JoinableCluster, Survivor, SurvivorError, find_cluster};
 
 use crate::joining::Settings;
 use crate::joining::addresses::controller_address;
@@ -75,10 +75,16 @@ pub async fn join(
     let known = properties_in(home);
     let known_id = known.as_ref().map(|known| known.node_id.get());
     let (mut address, mut found) = reach(nodes, &links, false).await;
+    let mut waits = !only_checks;
     if let Err(error) = &found
         && config.topology() != Topology::BrokerOnly
         && !only_checks
-        && let Some((id, mut others)) = known_controllers(home)
+        && let Some((id, mut others)) = known_controllers(home).unwrap_or_else(|error| {
+            // The cluster may need this controller before it can answer.
+            tracing::error!(error = with_causes(&error), "cannot read this node's metadata");
+            waits = false;
+            None
+        })
     {
         tracing::warn!(%error, "cannot ask the cluster for its controllers; looking for those that this node knows");
         // All addresses may have changed since.
@@ -88,7 +94,7 @@ pub async fn join(
         settings.push(("controller.quorum.bootstrap.servers", others.join(",")));
         return Ok((settings, None));
     }
-    if found.as_ref().is_err_and(is_absent) && !only_checks {
+    if found.as_ref().is_err_and(is_absent) && waits {
         (address, found) = reach(nodes, &links, true).await;
     }
     let cluster = found.map_err(|error| JoiningError::Join {
@@ -148,10 +154,13 @@ async fn reach<'a>(
 
 /// The id of the node that has used a directory, and the other controllers in its metadata. `None` if it
 /// knows none: it must not take itself for the cluster that it is to join.
-fn known_controllers(home: &Path) -> Option<(i32, Vec<String>)> {
-    let stopped = Survivor::open(&Os::current(), home).ok()?;
+fn known_controllers(home: &Path) -> Result<Option<(i32, Vec<String>)>, SurvivorError> {
+    let stopped = match Survivor::open(&Os::current(), home) {
+        Err(SurvivorError::Empty(_)) => return Ok(None),
+        opened => opened?,
+    };
     let others = stopped.others.iter().filter_map(|(_, addresses)| addresses.first().cloned());
-    Some((stopped.node(), Vec::from_iter(others))).filter(|(_, others)| !others.is_empty())
+    Ok(Some((stopped.node(), Vec::from_iter(others))).filter(|(_, others)| !others.is_empty()))
 }
 
 /// Whether the node may only be starting.

@@ -60,7 +60,7 @@ async fn accept(
 
 async fn open(tls: &Tls, address: std::net::SocketAddr) -> std::io::Result<(ReadHalf, WriteHalf)> {
     let socket = TcpStream::connect(address).await?;
-    Ok(Stream::Tls(Box::new(tls.connect("localhost", socket).await?)).into_split())
+    Ok(crate::stream::split(Stream::Right(Box::new(tls.connect("localhost", socket).await?))))
 }
 
 fn limits(memory: &MemoryPool) -> FrameLimits<'_> {

@@ -29,14 +29,13 @@ pub type PendingAdmission = Pin<Box<dyn Future<Output = Result<(), ErrorCode>> +
 /// The answer of a transaction's coordinator to the leader of a partition.
 pub enum Admission {
     Decided(Result<(), ErrorCode>),
-    /// The coordinator is another broker, or its own record is not committed yet. If that were lost,
-    /// nothing would end the transaction in the partition.
+    /// The coordinator is another broker, or its own record is not durable yet. If that were lost,
+    /// the producer could commit the transaction without its records in this partition.
     Pending(PendingAdmission),
 }
 
 impl TransactionCoordinator {
-    /// Adds partitions to a transaction, or, for older clients, checks that it has them. Does not
-    /// wait for the disk: the transaction has no effect before its outcome is durable.
+    /// Adds partitions to a transaction, or, for older clients, checks that it has them.
     ///
     /// The errors are those of [`TransactionCoordinator::add`] and
     /// [`TransactionCoordinator::verify`].
@@ -53,10 +52,8 @@ impl TransactionCoordinator {
                 }
             }
             (Err(code), _) => Admission::Decided(Err(code)),
-            (Ok(durable), _) => match durable.filter(|records| records.replicate) {
-                None => Admission::Decided(Ok(())),
-                replicated => Admission::Pending(Box::pin(until_durable(replicated))),
-            },
+            (Ok(None), _) => Admission::Decided(Ok(())),
+            (Ok(durable), _) => Admission::Pending(Box::pin(until_durable(durable))),
         }
     }
 

@@ -341,7 +341,9 @@ impl Partitions {
                 Slot::Offline(Some(dir_at))
             }
             Ok((mut log, recovered)) => {
-                if let Some(known) = &self.high_watermarks {
+                if let Some(known) = &self.high_watermarks
+                    && !Protection::StoredWatermarks.is_off()
+                {
                     log.set_high_watermark(known.take(&partition));
                 }
                 if is_old && !dir.had_clean_shutdown() {

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use klog_base::Protection;
+use klog_client::{FeatureDowngrade, FeatureUpdate};
 use tokio::time::sleep;
 
 pub use disasters::Disaster;
@@ -33,7 +34,7 @@ pub use rare_paths::all_events;
 
 use crate::machine::{self, note, pause};
 use crate::{Report, Trace};
-use state::{Cluster, Phase};
+use state::{Cluster, Phase, text, until};
 
 /// Runs a plan. The seed decides all that the plan leaves open.
 pub fn run(seed: u64, plan: Plan, trace: Trace) -> Report {
@@ -66,7 +67,26 @@ async fn form(cluster: &Rc<Cluster>) {
             faults::interrupt_start(cluster).await;
         }
     }
+    if cluster.plan.shape == Shape::Peers && !cluster.plan.faults.contains(&Fault::Kill) {
+        require_first_voters(cluster).await;
+    }
     health::until_whole(cluster).await;
+    if cluster.plan.has_old_transactions {
+        let name = "transaction.version".to_owned();
+        let update = [FeatureUpdate { name, level: 1, downgrade: FeatureDowngrade::Safe }];
+        let downgrade = async || {
+            cluster.client().await.admin().update_features(&update, false).await.map_err(text)
+        };
+        until("transaction.version is 1", health::PATIENCE, downgrade).await;
+    }
+}
+
+/// A new cluster serves only once it survives the loss of a node.
+async fn require_first_voters(cluster: &Cluster) {
+    if let Ok(quorum) = cluster.client().await.admin().describe_quorum().await {
+        let detail = || format!("a new cluster serves with {} voters", quorum.voters.len());
+        Invariant::Progress.check(quorum.voters.len() >= cluster.plan.controllers, detail);
+    }
 }
 
 async fn disturb(cluster: &Rc<Cluster>) {

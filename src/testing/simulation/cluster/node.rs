@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use klog_base::with_causes;
 use klog_os::Os;
+use klog_startup::joining::Settings;
 use klog_startup::{Broker, Loggers};
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
@@ -26,6 +27,8 @@ pub(super) struct Node {
     pub is_member: Cell<bool>,
     /// The node gets no new replicas.
     pub is_leaving: Cell<bool>,
+    /// The node has at some time been no eligible leader, although it had all records.
+    pub is_unproven: Cell<bool>,
     /// A fault that takes data is at work.
     pub is_being_damaged: Cell<bool>,
     /// A segment may still wait for its repair, which no page shows.
@@ -34,6 +37,8 @@ pub(super) struct Node {
     id: Cell<Option<i32>>,
     /// The failed starts since the node last served, and the last reason.
     pub refusals: RefCell<(u32, String)>,
+    /// Settings in place of those of the plan, from the next start on.
+    pub overrides: RefCell<Settings>,
     process: RefCell<Option<Rc<Process>>>,
     sigterm: RefCell<Rc<Notify>>,
     /// The number of [`Down`]s.
@@ -61,10 +66,12 @@ impl Node {
             machine,
             is_member: Cell::new(true),
             is_leaving: Cell::new(false),
+            is_unproven: Cell::new(false),
             is_being_damaged: Cell::new(false),
             has_damaged_segment: Cell::new(false),
             id: Cell::new(None),
             refusals: RefCell::default(),
+            overrides: RefCell::default(),
             process: RefCell::default(),
             sigterm: RefCell::default(),
             holds: Cell::new(0),
@@ -93,13 +100,22 @@ impl Node {
         Down(self.clone())
     }
 
+    /// A node that ends while it starts or stops cannot prove that it has all its records.
+    fn interrupt(&self) {
+        if self.process().is_some() && self.serving_id().is_none() {
+            self.is_unproven.set(true);
+        }
+    }
+
     /// kill -9
     pub(super) fn kill(self: &Rc<Node>) -> Down {
+        self.interrupt();
         self.process().inspect(|process| process.kill());
         self.hold()
     }
 
     pub(super) fn cut_power(self: &Rc<Node>) -> Down {
+        self.is_unproven.set(true);
         self.machine.cut_power();
         self.hold()
     }
@@ -108,6 +124,7 @@ impl Node {
     pub(super) async fn stop(self: &Rc<Node>) -> (Down, bool) {
         let down = self.hold();
         let Some(process) = self.process() else { return (down, true) };
+        self.interrupt();
         self.sigterm.borrow().notify_one();
         let has_ended = timeout(STOP_TIME, process.ended()).await.is_ok();
         process.kill();
@@ -155,7 +172,8 @@ impl Node {
     /// The life of `klog serve`.
     async fn serve(&self, plan: &Plan, sigterm: &Notify) -> Result<(), String> {
         let start = async {
-            let config = plan.config(self.index, self.name()).await?;
+            let overrides = self.overrides.borrow().clone();
+            let config = plan.config(self.index, self.name(), overrides).await?;
             let started = Broker::start(config, Os::current(), Loggers::default()).await;
             started.map_err(|error| with_causes(&error))
         };

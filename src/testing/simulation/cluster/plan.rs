@@ -36,6 +36,9 @@ pub struct Plan {
     pub is_cramped: bool,
     /// Timeouts of seconds in place of Kafka's defaults.
     pub is_hasty: bool,
+    /// `transaction.version=1`. Its protocol cannot tell a late Produce from a new one, so a random
+    /// plan has it only without faults that delay requests.
+    pub has_old_transactions: bool,
     pub loads: Vec<Load>,
     pub faults: Vec<Fault>,
     pub storm_ms: u64,
@@ -51,8 +54,21 @@ pub struct Plan {
 impl Plan {
     pub fn random(seed: u64) -> Plan {
         use Shape::{Joined, Peers, Separate, Single, Voters};
+        Plan::among(seed, &[Single, Voters, Voters, Separate, Peers, Peers, Peers, Joined])
+    }
+
+    /// Several brokers, and only loads that write and read partitions.
+    pub fn of_replication(seed: u64) -> Plan {
+        let mut plan = Plan::among(seed, &[Shape::Voters, Shape::Separate, Shape::Peers]);
+        plan.loads = vec![Load::Records, Load::Transactions, Load::Compaction, Load::Retention];
+        plan
+    }
+
+    /// A random plan with one of these shapes.
+    pub fn among(seed: u64, shapes: &[Shape]) -> Plan {
+        use Shape::{Joined, Peers, Separate, Single, Voters};
         let mut rng = Rng::new(!seed);
-        let shape = rng.pick(&[Single, Voters, Voters, Separate, Peers, Peers, Peers, Joined]);
+        let shape = rng.pick(shapes);
         let (controllers, nodes) = match shape {
             Single => (1, 1),
             Voters => rng.pick(&[(1, 2), (1, 3), (3, 3), (3, 3), (3, 4), (3, 4), (5, 5)]),
@@ -75,11 +91,12 @@ impl Plan {
             flushes: rng.chance(if shape == Single { 600 } else { 250 }),
             is_cramped: rng.chance(600),
             is_hasty: rng.chance(750),
+            has_old_transactions: !faults.iter().any(|it| it.delays()) && rng.chance(500),
             loads,
             faults,
             storm_ms: rng.pick(&[15_000, 30_000, 45_000]),
             lull_ms: rng.pick(&[1500, 4000, 10_000]),
-            disaster: rng.chance(250).then(|| rng.pick(&Disaster::ALL)),
+            disaster: rng.chance(350).then(|| rng.pick(&Disaster::ALL)),
             also_checks: Vec::new(),
             without: None,
         }

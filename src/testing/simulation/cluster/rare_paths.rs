@@ -53,7 +53,9 @@ const COUNTED: &[&str] = &[
     "killed clients",
     "exits with an error",
     "refusals repaired",
+    "restarts after a full drive",
     "calms with a broken node",
+    "waits for the last leader",
 ];
 
 /// A long campaign has each of these events.

@@ -13,7 +13,7 @@ use super::{Load, Plan, Shape};
 
 pub(super) const CLIENT_PORT: u16 = 9092;
 pub(super) const METRICS_PORT: u16 = 9404;
-const CONTROLLER_PORT: u16 = 10092;
+pub(super) const CONTROLLER_PORT: u16 = 10092;
 /// The log directory on each drive.
 pub(super) const DATA: &str = "/klog";
 pub(super) const MAX_CONNECTIONS: usize = 300;
@@ -68,7 +68,12 @@ impl Plan {
     ///
     /// # Errors
     /// The node cannot join its cluster.
-    pub(super) async fn config(&self, node: usize, host: &str) -> Result<BrokerConfig, String> {
+    pub(super) async fn config(
+        &self,
+        node: usize,
+        host: &str,
+        overrides: Settings,
+    ) -> Result<BrokerConfig, String> {
         let mut settings = self.tuning(host);
         let own = format!("{host}:{CLIENT_PORT}");
         let peers = Vec::from_iter((0..self.controllers).map(address));
@@ -102,7 +107,7 @@ impl Plan {
                 }
             }
         }
-        let mut config = load(&settings);
+        let mut config = load(&[settings, overrides].concat());
         if matches!(self.shape, Shape::Peers | Shape::Joined) {
             config.quorum.auto_join = true;
             config.quorum.joins_in_pairs = true;

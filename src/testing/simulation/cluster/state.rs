@@ -76,6 +76,11 @@ impl Cluster {
         self.nodes.iter().filter(|node| node.is_member.get()).cloned().collect()
     }
 
+    /// A node that has never been a member.
+    pub(super) fn spare(&self) -> Option<&Rc<Node>> {
+        self.nodes.iter().find(|node| !node.is_member.get() && !node.is_leaving.get())
+    }
+
     pub(super) fn brokers(&self) -> Vec<Rc<Node>> {
         self.members().into_iter().filter(|node| self.plan.is_broker(node.index)).collect()
     }
@@ -131,6 +136,17 @@ impl Cluster {
     /// A client with short timeouts.
     pub(super) async fn client(&self) -> Connected {
         self.connect(Duration::from_secs(4)).await
+    }
+
+    /// A client that sends all requests to one node.
+    pub(super) async fn client_of(&self, node: &Node) -> Option<Connected> {
+        let config = ClientConfig {
+            bootstrap: vec![address(node.index)],
+            broker_address: Some(address(node.index)),
+            api_timeout: Duration::from_secs(4),
+            ..ClientConfig::default()
+        };
+        Client::connect(config).await.ok().map(Connected)
     }
 
     /// Waits until a broker answers.

@@ -38,6 +38,10 @@ impl Bucket {
         *self.faults.lock() = faults;
     }
 
+    pub(crate) fn has_objects_in(&self, folder: &str) -> bool {
+        self.store.objects.lock().keys().any(|key| key.starts_with(folder))
+    }
+
     fn send<T: Send + 'static>(
         &self,
         url: BucketUrl,

@@ -42,7 +42,7 @@ pub(in crate::cluster) async fn calm(cluster: &Rc<Cluster>) {
     };
     note(format_args!("== {} stays {lasting:?}", node.name()));
     reached("calms with a broken node");
-    let _down = (lasting == Lasting::Killed).then(|| node.kill());
+    let down = (lasting == Lasting::Killed).then(|| node.kill());
     let is_cut_off = matches!(lasting, Lasting::Silent | Lasting::Isolated);
     let mut cuts = if is_cut_off { Cuts::around(cluster, &node) } else { Cuts::default() };
     if lasting == Lasting::Silent {
@@ -58,9 +58,31 @@ pub(in crate::cluster) async fn calm(cluster: &Rc<Cluster>) {
     if matches!(lasting, Lasting::Isolated | Lasting::Stalled) {
         require_containment(cluster, &node, lasting).await;
     } else {
-        cluster.until_progress(&format!("without {}", node.name()), PATIENCE).await;
+        let when = format!("without {}", node.name());
+        tokio::select! {
+            biased;
+            () = cluster.until_progress(&when, PATIENCE) => {}
+            () = until_needed(cluster, &node) => reached("waits for the last leader"),
+        }
     }
     stall(false);
+    drop((down, cuts));
+    // A node that was cut off could not be asked.
+    until_healed(cluster).await;
+}
+
+/// Returns if a partition rightly waits for the broken node: no other one can prove its records.
+async fn until_needed(cluster: &Cluster, broken: &Node) {
+    let members = cluster.members();
+    let is_doubtful = members.iter().any(|it| it.index != broken.index && it.is_unproven.get());
+    loop {
+        sleep(Duration::from_secs(20)).await;
+        let topics = cluster.client().await.admin().describe_all_topics().await.unwrap_or_default();
+        let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
+        if is_doubtful && partitions.any(|partition| partition.leader.is_none()) {
+            return;
+        }
+    }
 }
 
 async fn require_containment(cluster: &Cluster, node: &Node, lasting: Lasting) {

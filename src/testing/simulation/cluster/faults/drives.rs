@@ -13,7 +13,6 @@ use klog_os::{Disk as _, OpenMode};
 use klog_record::HEADER_LEN;
 
 use super::a_while;
-use crate::cluster::Shape;
 use crate::cluster::node::{Down, Node};
 use crate::cluster::settings::DATA;
 use crate::cluster::state::Cluster;
@@ -40,11 +39,6 @@ pub(in crate::cluster) fn replace_drives(node: &Node) {
 /// Stops a node, cleanly or not.
 pub(super) async fn take_down(node: &Rc<Node>) -> Down {
     if chance(500) { node.kill() } else { node.stop().await.0 }
-}
-
-/// The first node of `--controller-listen` founds a new cluster if it is empty and hears no other node.
-fn may_be_empty(cluster: &Cluster, node: &Node) -> bool {
-    cluster.plan.shape != Shape::Joined || node.index > 0
 }
 
 pub(super) async fn stall(_: &Cluster, node: &Rc<Node>) {
@@ -143,36 +137,32 @@ pub(super) async fn flip_bit(_: &Cluster, node: &Rc<Node>) {
 }
 
 pub(super) async fn empty(cluster: &Cluster, node: &Rc<Node>) {
-    if may_be_empty(cluster, node) {
-        let _down = if chance(500) { node.cut_power() } else { take_down(node).await };
-        if chance(700) {
-            replace_drives(node);
-        } else {
-            let at = between(0, cluster.plan.drives as u64 - 1) as usize;
-            node.machine.drives.borrow_mut()[at] = Drive::new();
-        }
-        a_while().await;
-    }
-}
-
-pub(super) async fn unmount(cluster: &Cluster, node: &Rc<Node>) {
-    if may_be_empty(cluster, node) {
-        let down = take_down(node).await;
-        let volumes = node.drives();
+    let _down = if chance(500) { node.cut_power() } else { take_down(node).await };
+    if chance(700) {
         replace_drives(node);
-        drop(down);
-        a_while().await;
-        let _down = take_down(node).await;
-        note(format_args!("mounts the drives of {} again", node.name()));
-        node.machine.drives.replace(volumes);
+    } else {
+        let at = between(0, cluster.plan.drives as u64 - 1) as usize;
+        node.machine.drives.borrow_mut()[at] = Drive::new();
     }
+    a_while().await;
 }
 
-pub(super) async fn remove_folder(cluster: &Cluster, node: &Rc<Node>) {
+pub(super) async fn unmount(_: &Cluster, node: &Rc<Node>) {
+    let down = take_down(node).await;
+    let volumes = node.drives();
+    replace_drives(node);
+    drop(down);
+    a_while().await;
+    let _down = take_down(node).await;
+    note(format_args!("mounts the drives of {} again", node.name()));
+    node.machine.drives.replace(volumes);
+}
+
+pub(super) async fn remove_folder(_: &Cluster, node: &Rc<Node>) {
     let _down = take_down(node).await;
     let drive = pick(&node.drives());
     let mut folders = drive.content.list(DATA.as_ref()).unwrap_or_default();
-    folders.retain(|it| it.is_dir && (it.name != METADATA || may_be_empty(cluster, node)));
+    folders.retain(|entry| entry.is_dir);
     if !folders.is_empty() {
         let folder = Path::new(DATA).join(pick(&folders).name);
         note(format_args!("removes {}", folder.display()));
@@ -190,4 +180,18 @@ pub(super) async fn roll_back(_: &Cluster, node: &Rc<Node>) {
     pause(100, 3000).await;
     note(format_args!("restores {}", node.name()));
     restore(node, &backup);
+}
+
+pub(super) async fn roll_back_last_replica(cluster: &Cluster, node: &Rc<Node>) {
+    let backup = node.stop().await.1.then(|| back_up(node));
+    pause(5000, 10_000).await;
+    let mut down = Vec::new();
+    for other in cluster.brokers().iter().filter(|other| other.index != node.index) {
+        down.push(take_down(other).await);
+        pause(10, 1000).await;
+    }
+    let stopped = node.stop().await;
+    backup.inspect(|backup| restore(node, backup));
+    drop(stopped);
+    pause(10, 2000).await;
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use klog_client::{ClientConfig, NewTopic, ReplicaMove, TopicName};
+use klog_client::{NewTopic, ReplicaMove, TopicName};
 use tokio::time::timeout;
 
 use super::a_while;
@@ -11,28 +11,21 @@ use super::drives::{back_up, restore, take_down};
 use super::network::Cuts;
 use crate::cluster::health::{PATIENCE, check_whole, until_whole};
 use crate::cluster::node::Node;
-use crate::cluster::settings::address;
 use crate::cluster::state::{Cluster, text, until};
 use crate::cluster::{Invariant, Shape};
 use crate::machine::{Machine, note, now_ms, pause, pick};
 
 pub(super) async fn grow(cluster: &Rc<Cluster>, _: &Rc<Node>) {
-    let mut spares = cluster.nodes.iter().filter(|it| !it.is_member.get() && !it.is_leaving.get());
-    if let Some(spare) = spares.next().filter(|_| cluster.plan.shape != Shape::Single) {
+    if let Some(spare) = cluster.spare() {
         spare.is_member.set(true);
         spare.supervise(cluster);
     }
 }
 
 /// `klog cluster remove`, for a node that is only a broker.
-pub(super) async fn shrink(cluster: &Rc<Cluster>, _: &Rc<Node>) {
+pub(super) async fn shrink(cluster: &Rc<Cluster>, node: &Rc<Node>) {
     let brokers = cluster.brokers();
-    let Some(node) = brokers.last().filter(|it| !cluster.plan.is_controller(it.index)) else {
-        return;
-    };
-    let Some(id) = node.serving_id().filter(|_| brokers.len() > cluster.plan.replicas()) else {
-        return;
-    };
+    let id = node.serving_id().expect("the cluster is whole");
     node.is_leaving.set(true);
     let others = Vec::from_iter(brokers.iter().filter_map(|it| it.serving_id()));
     let client = cluster.client().await;
@@ -67,6 +60,14 @@ pub(super) async fn shrink(cluster: &Rc<Cluster>, _: &Rc<Node>) {
     until(&format!("node {id} has no new replicas"), PATIENCE, &move_away).await;
     let unregister = async || client.admin().unregister_broker(id).await.map_err(text);
     until(&format!("node {id} is unregistered"), PATIENCE, unregister).await;
+    if cluster.plan.shape == Shape::Peers {
+        // Its service manager starts it once more.
+        let process = node.start(&cluster.plan);
+        pause(5000, 5000).await;
+        let detail = || format!("the removed node {id} is back");
+        Invariant::OneCluster.check(node.serving_id().is_none(), detail);
+        process.kill();
+    }
 }
 
 /// If the cluster is not whole afterwards, the nodes get their own drives back.
@@ -106,43 +107,35 @@ pub(super) async fn start_twin(cluster: &Rc<Cluster>, node: &Rc<Node>) {
 /// Creates a topic through one node, and returns its name if that was acknowledged.
 async fn create_topic_at(cluster: &Cluster, node: &Node, limit: Duration) -> Option<TopicName> {
     let name = TopicName::new(&format!("behind-cut-{}", now_ms())).ok()?;
-    let config = ClientConfig {
-        bootstrap: vec![address(node.index)],
-        broker_address: Some(address(node.index)),
-        ..ClientConfig::default()
-    };
     let replication_factor = Some(cluster.plan.min_in_sync() as i16);
     let topic = NewTopic { replication_factor, ..NewTopic::new(name.clone()) };
-    let client = klog_client::Client::connect(config).await.ok()?;
-    let created =
-        timeout(limit, klog_client::Admin::new(&client).create_topics(&[topic], false)).await;
-    client.close();
+    let client = cluster.client_of(node).await?;
+    let created = timeout(limit, client.admin().create_topics(&[topic], false)).await;
     created.ok()?.ok()?.remove(0).1.ok().map(|_| name)
 }
 
-pub(super) async fn restore_behind_cut(cluster: &Rc<Cluster>, restored: &Rc<Node>) {
-    let client = cluster.client().await;
-    let Ok(quorum) = client.admin().describe_quorum().await else { return };
-    let voters = quorum.voters.iter().filter_map(|voter| cluster.node_with_id(voter.id));
-    let mut others = Vec::from_iter(voters.filter(|it| it.index != restored.index));
-    others.sort_by_key(|node| node.serving_id() != Some(quorum.leader));
-    let [old_leader, third] = &others[..] else { return };
-    if old_leader.serving_id() != Some(quorum.leader) || !cluster.plan.is_broker(third.index) {
-        return;
-    }
+pub(super) async fn restore_behind_cut(cluster: &Rc<Cluster>, _: &Rc<Node>) {
+    let describe = async || cluster.client().await.admin().describe_quorum().await.map_err(text);
+    let quorum = until("the quorum is described", PATIENCE, describe).await;
+    let mut voters =
+        Vec::from_iter(quorum.voters.iter().filter_map(|it| cluster.node_with_id(it.id)));
+    voters.sort_by_key(|node| node.serving_id() != Some(quorum.leader));
+    let [old_leader, restored, third, ..] = &voters[..] else { return };
+    cluster.damaged.replace(Some(restored.clone()));
     let backup = back_up(restored);
     let mut cuts = Cuts::default();
-    cuts.both_ways(old_leader.machine.address, third.machine.address);
-    let mut first_cut = Cuts::default();
-    first_cut.both_ways(old_leader.machine.address, restored.machine.address);
+    for other in [restored, third] {
+        cuts.both_ways(old_leader.machine.address, other.machine.address);
+    }
     let mut created = Vec::from_iter(create_topic_at(cluster, third, Duration::from_secs(3)).await);
-    cuts.both_ways(restored.machine.address, third.machine.address);
+    let third_down = third.kill();
     let down = restored.kill();
     note(format_args!("restores {} after {created:?}", restored.name()));
     restore(restored, &backup);
-    drop((first_cut, down));
+    pause(1, 100).await;
+    drop((cuts, down));
     created.extend(create_topic_at(cluster, old_leader, Duration::from_secs(4)).await);
-    drop(cuts);
+    drop(third_down);
     until_whole(cluster).await;
     let list = async || cluster.client().await.admin().list_topics().await.map_err(text);
     let listed = until("the topics are listed", PATIENCE, list).await;

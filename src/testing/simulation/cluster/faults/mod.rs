@@ -6,6 +6,7 @@
 mod calm;
 mod drives;
 mod membership;
+mod mistakes;
 mod network;
 mod processes;
 
@@ -19,9 +20,10 @@ pub(super) use calm::calm;
 pub(super) use drives::{back_up, replace_drives, restore};
 pub(super) use processes::interrupt_start;
 
-use super::health::heal;
+use super::health::{heal, page};
 use super::node::Node;
 use super::state::Cluster;
+use super::{Load, Shape};
 use crate::machine::{note, now_ms, pause, pick, reached, spawn};
 
 /// What a fault needs, and what it does to the promises.
@@ -85,8 +87,9 @@ faults! {
     CutLinks, "cut links", Delays, network::cut_links;
     BadNetwork, "bad networks", Delays, network::degrade;
     ResetConnections, "reset connections", Delays, network::reset_connections;
-    /// A proxy delivers a request, often an EndTxn, after its client has sent it again.
-    LateRequest, "late requests", Delays, network::delay_requests;
+    /// A proxy delivers a request after its client has sent it again.
+    LateRequest, "late requests", Delays, network::delay_any_requests;
+    LateEnd, "late ends of transactions", Delays, network::delay_ends;
     UnknownName, "names without address", Plain, network::forget_name;
     /// Idle clients take all connections.
     Flood, "floods of connections", Delays, network::flood;
@@ -109,13 +112,50 @@ faults! {
     /// The folder of a partition, or of the metadata log.
     RemovedFolder, "removed folders", Loses, drives::remove_folder;
     Restore, "restored nodes", Loses, drives::roll_back;
+    /// All brokers stop, and the restored one starts first.
+    RestoreLastReplica, "restored last replicas", Alone, drives::roll_back_last_replica;
     /// A restored controller meets only the leader that it has helped to replace.
     RestoreBehindCut, "restores behind a cut", Alone, membership::restore_behind_cut;
     SwappedDrives, "swapped drives", Alone, membership::swap_drives;
     /// A copy of the node starts on another machine.
     Twin, "twins", Alone, membership::start_twin;
+    /// The first node of `--controller-listen` starts on empty drives.
+    EmptyFounder, "empty first nodes", Alone, mistakes::empty_first_node;
+    ForeignDrives, "drives of other clusters", Alone, mistakes::start_on_foreign_drives;
+    OtherVoters, "files with other voters", Alone, mistakes::list_other_voters;
+    WrongBucket, "wrong buckets", Alone, mistakes::mistype_bucket;
     Grow, "added nodes", Plain, membership::grow;
     Shrink, "removed nodes", Alone, membership::shrink;
+}
+
+impl Fault {
+    pub(super) fn delays(self) -> bool {
+        self.kind() != Kind::Plain
+    }
+
+    /// Whether this cluster and this node can have the fault.
+    fn applies(self, cluster: &Cluster, node: &Node) -> bool {
+        let plan = &cluster.plan;
+        // The first node of `--controller-listen` cannot know whose drives it should have. It founds
+        // a new cluster if they are empty and it hears no other node.
+        let is_founder = plan.shape == Shape::Joined && node.index == 0;
+        let is_controller = plan.is_controller(node.index);
+        match self {
+            Fault::FlushedPowerCut => plan.flushes,
+            Fault::BadBucket | Fault::WrongBucket => plan.loads.contains(&Load::Tiered),
+            Fault::EmptyDrives | Fault::Unmounted | Fault::RemovedFolder | Fault::ForeignDrives => {
+                !is_founder
+            }
+            Fault::EmptyFounder => is_founder,
+            Fault::OtherVoters => {
+                is_controller && matches!(plan.shape, Shape::Voters | Shape::Separate)
+            }
+            Fault::RestoreBehindCut => is_controller && plan.controllers == 3,
+            Fault::Grow => plan.shape != Shape::Single && cluster.spare().is_some(),
+            Fault::Shrink => !is_controller && cluster.brokers().len() > plan.replicas(),
+            _ => true,
+        }
+    }
 }
 
 /// Causes faults for the time of the plan. Some are still at work afterwards.
@@ -124,14 +164,19 @@ pub(super) async fn storm(cluster: &Rc<Cluster>) {
     while now_ms() < end_ms && !cluster.plan.faults.is_empty() {
         pause(10, cluster.plan.lull_ms).await;
         let fault = pick(&cluster.plan.faults);
-        let node = pick(&cluster.members());
+        let mut nodes = cluster.members();
+        nodes.retain(|node| fault.applies(cluster, node));
+        if nodes.is_empty() {
+            continue;
+        }
+        let node = pick(&nodes);
         let loses = matches!(fault.kind(), Kind::Loses | Kind::Alone);
         if loses && !may_damage(cluster, &node, fault.kind()).await {
             continue;
         }
         note(format_args!("== {fault:?} at {}", node.name()));
         reached(fault.name());
-        if fault.kind() != Kind::Plain {
+        if fault.delays() {
             cluster.has_late_requests.set(true);
         }
         let caused = fault.cause(cluster.clone(), node.clone());
@@ -177,9 +222,17 @@ async fn may_damage(cluster: &Rc<Cluster>, node: &Rc<Node>, kind: Kind) -> bool 
     true
 }
 
+/// Also restarts the nodes that ask for it: a full drive that cannot store a truncation goes offline.
 async fn until_healed(cluster: &Cluster) {
     while cluster.open_faults.get() > 0 {
         sleep(Duration::from_millis(100)).await;
+    }
+    for node in cluster.members().iter().filter(|_| cluster.plan.faults.contains(&Fault::FullDrive))
+    {
+        if page(node, "/healthz").await.is_err_and(|reason| reason.contains("restart klog")) {
+            reached("restarts after a full drive");
+            node.stop().await;
+        }
     }
 }
 

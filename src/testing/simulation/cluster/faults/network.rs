@@ -92,8 +92,15 @@ pub(super) async fn reset_connections(_: &Cluster, _: &Rc<Node>) {
     }
 }
 
-pub(super) async fn delay_requests(cluster: &Cluster, _: &Rc<Node>) {
-    let api_key = chance(600).then_some(EndTxnRequest::API.key);
+pub(super) async fn delay_any_requests(cluster: &Cluster, _: &Rc<Node>) {
+    delay_requests(cluster, None).await;
+}
+
+pub(super) async fn delay_ends(cluster: &Cluster, _: &Rc<Node>) {
+    delay_requests(cluster, Some(EndTxnRequest::API.key)).await;
+}
+
+async fn delay_requests(cluster: &Cluster, api_key: Option<i16>) {
     let from = cluster.clients.address;
     let mut left = between(1, 4);
     for _ in 0..3000 {

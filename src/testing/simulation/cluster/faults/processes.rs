@@ -77,25 +77,25 @@ pub(super) async fn cut_power(_: &Cluster, node: &Rc<Node>) {
 }
 
 pub(super) async fn cut_power_with_flushes(cluster: &Cluster, node: &Rc<Node>) {
-    if cluster.plan.flushes {
-        let struck =
-            cluster.members().into_iter().filter(|it| it.index == node.index || chance(500));
-        let _down = Vec::from_iter(struck.map(|node| node.cut_power()));
-        a_while().await;
-    }
+    let struck = cluster.members().into_iter().filter(|it| it.index == node.index || chance(500));
+    let _down = Vec::from_iter(struck.map(|node| node.cut_power()));
+    a_while().await;
 }
 
 pub(super) async fn cut_power_of_last_replica(cluster: &Cluster, node: &Rc<Node>) {
     let others = cluster.brokers().into_iter().filter(|other| other.index != node.index);
     let mut paused = Vec::new();
+    let is_gradual = chance(500);
     for process in others.filter_map(|other| other.process()) {
         process.pause();
         paused.push(process);
-        a_while().await;
+        if is_gradual {
+            a_while().await;
+        }
     }
     let down = node.cut_power();
     pause(10, 1000).await;
-    if chance(500) {
+    if chance(700) {
         drop(down);
         a_while().await;
     }

@@ -36,7 +36,9 @@ struct Operator {
     changes: u64,
 }
 
-fn only<K, T>(results: Result<Vec<(K, Result<T, ClientError>)>, ClientError>) -> Result<T, String> {
+type Results<K, T> = Result<Vec<(K, Result<T, ClientError>)>, ClientError>;
+
+fn only<K, T>(results: Results<K, T>) -> Result<T, String> {
     results.map_err(text)?.into_iter().next().ok_or("no result")?.1.map_err(text)
 }
 
@@ -113,19 +115,47 @@ impl Operator {
 }
 
 /// Moves a partition to any brokers, in any order.
-pub(super) async fn reassign(
+async fn reassign(
     cluster: &Cluster,
     client: &Connected,
     topic: &TopicName,
     partition: i32,
 ) -> Result<(), String> {
-    let staying = cluster.brokers().into_iter().filter(|node| !node.is_leaving.get());
-    let mut brokers = Vec::from_iter(staying.filter_map(|node| node.serving_id()));
+    let mut brokers = staying_brokers(cluster);
     let mut replicas = Vec::new();
     while replicas.len() < cluster.plan.replicas() {
         let last = brokers.len().checked_sub(1).ok_or("too few brokers")?;
         replicas.push(brokers.remove(between(0, last as u64) as usize));
     }
+    assign(client, topic, partition, replicas).await
+}
+
+/// Gives a partition a replica on one more broker, if there is one. Returns the earlier replicas.
+pub(super) async fn add_replica(
+    cluster: &Cluster,
+    client: &Connected,
+    topic: &TopicName,
+    partition: i32,
+) -> Result<Vec<i32>, String> {
+    let mut described = only(client.admin().describe_topics(std::slice::from_ref(topic)).await)?;
+    let replicas = described.partitions.remove(partition as usize).replicas;
+    let more = staying_brokers(cluster).into_iter().find(|id| !replicas.contains(id));
+    assign(client, topic, partition, replicas.iter().copied().chain(more).collect()).await?;
+    pause(1000, 1500).await;
+    Ok(replicas)
+}
+
+fn staying_brokers(cluster: &Cluster) -> Vec<i32> {
+    let staying = cluster.brokers().into_iter().filter(|node| !node.is_leaving.get());
+    staying.filter_map(|node| node.serving_id()).collect()
+}
+
+pub(super) async fn assign(
+    client: &Connected,
+    topic: &TopicName,
+    partition: i32,
+    replicas: Vec<i32>,
+) -> Result<(), String> {
     note(format_args!("moves {topic}-{partition} to {replicas:?}"));
     let wanted = ReplicaMove { topic: topic.clone(), partition, replicas: Some(replicas) };
     only(client.admin().alter_reassignments(&[wanted]).await)?;

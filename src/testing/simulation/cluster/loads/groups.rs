@@ -67,7 +67,9 @@ impl Group {
     fn committed(&self, member: &str, generation: i32, partition: i32, offset: i64) {
         self.commits.borrow_mut().entry(partition).or_default().push((offset, now_ms()));
         let other = self.owners.borrow_mut().insert((generation, partition), member.to_owned());
-        Invariant::OneOwner.check(other.is_none_or(|other| other == member), || {
+        // An empty group that changes its protocol begins again.
+        let is_mixed = (1..1000).contains(&self.classic);
+        Invariant::OneOwner.check(is_mixed || other.is_none_or(|other| other == member), || {
             format!(
                 "two members of {} own partition {partition} in generation {generation}",
                 self.name

@@ -61,7 +61,7 @@ impl Sent {
 }
 
 pub(in crate::cluster) struct Ledger {
-    pub(super) topic: Topic,
+    pub topic: Topic,
     sent: RefCell<Vec<Sent>>,
     places: RefCell<BTreeMap<(i32, i64), RecordId>>,
     /// The offsets that a consumer has passed without a record.
@@ -73,6 +73,10 @@ pub(in crate::cluster) struct Ledger {
 impl Ledger {
     pub(in crate::cluster) async fn create(cluster: &Rc<Cluster>, topic: Topic) -> Rc<Ledger> {
         topic.create(cluster).await;
+        Ledger::of(topic)
+    }
+
+    pub(in crate::cluster) fn of(topic: Topic) -> Rc<Ledger> {
         Rc::new(Ledger {
             topic,
             sent: RefCell::default(),

@@ -45,7 +45,7 @@ pub enum Load {
     Retention,
     /// A tiered topic with trims.
     Tiered,
-    /// Partitions that get one record each, while their replicas change.
+    /// Partitions that get their last record just before their replicas change.
     Idle,
     /// Changes of topics and configs, reassignments and elections.
     Admin,
@@ -120,13 +120,21 @@ pub(super) struct Topic {
     name: TopicName,
     partitions: i32,
     configs: Vec<(String, String)>,
+    assignments: Vec<Vec<i32>>,
 }
 
 impl Topic {
     pub(super) fn new(name: &str, partitions: i32) -> Topic {
         let name = TopicName::new(name).expect("the name is valid");
-        let topic = Topic { name, partitions, configs: Vec::new() };
+        let topic = Topic { name, partitions, configs: Vec::new(), assignments: Vec::new() };
         topic.with("segment.bytes", pick(&[1024, 4096, 32768]))
+    }
+
+    /// A topic with one partition on these brokers, of which one is enough.
+    pub(super) fn on_brokers(name: &str, replicas: Vec<i32>) -> Topic {
+        let topic =
+            Topic::new(name, 1).with("min.insync.replicas", 1).with("segment.bytes", 1 << 20);
+        Topic { assignments: vec![replicas], ..topic }
     }
 
     fn with(mut self, key: &str, value: impl ToString) -> Topic {
@@ -140,8 +148,12 @@ impl Topic {
     }
 
     fn to_new(&self) -> NewTopic {
-        let configs = self.configs.clone();
-        NewTopic { partitions: Some(self.partitions), configs, ..NewTopic::new(self.name.clone()) }
+        NewTopic {
+            partitions: self.assignments.is_empty().then_some(self.partitions),
+            assignments: self.assignments.clone(),
+            configs: self.configs.clone(),
+            ..NewTopic::new(self.name.clone())
+        }
     }
 
     /// Waits until all brokers know the topic.

@@ -11,9 +11,10 @@ use klog_wire::delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, De
 use klog_wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 use super::{Ledger, start_client};
-use crate::cluster::Invariant;
+use crate::cluster::node::Node;
 use crate::cluster::settings::address;
-use crate::cluster::state::{Cluster, Connected, text};
+use crate::cluster::state::{Cluster, Connected, Phase, text};
+use crate::cluster::{Fault, Invariant};
 use crate::machine::{between, chance, note, pause, reached};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(4);
@@ -23,9 +24,11 @@ pub(super) const LATEST: i64 = -1;
 /// The leader of a partition.
 pub(super) struct Leader {
     pub connection: Arc<RequestConnection>,
+    node: Rc<Node>,
     topic: String,
     partition: i32,
     epoch: i32,
+    has_min_isr: bool,
 }
 
 impl Leader {
@@ -40,9 +43,17 @@ impl Leader {
         let topic = described.map_err(text)?.remove(0).1.map_err(text)?;
         let state = topic.partitions.iter().find(|it| it.partition == partition);
         let (id, epoch) = state.and_then(|it| it.leader.zip(it.leader_epoch)).ok_or("no leader")?;
+        let has_min_isr = state.is_some_and(|it| it.isr.len() >= cluster.plan.min_in_sync());
         let node = cluster.node_with_id(id).ok_or("the leader does not run")?;
         let connection = link.to(&address(node.index)).await.map_err(text)?;
-        Ok(Leader { connection, topic: ledger.name().to_string(), partition, epoch })
+        Ok(Leader {
+            connection,
+            node,
+            topic: ledger.name().to_string(),
+            partition,
+            epoch,
+            has_min_isr,
+        })
     }
 
     pub(super) fn list_request(&self, timestamp: i64, isolation_level: i8) -> ListOffsetsRequest {
@@ -106,8 +117,22 @@ pub(super) async fn keep_watching(cluster: &Rc<Cluster>, ledger: &Rc<Ledger>, tr
             else {
                 continue;
             };
+            let trimmed = known.trimmed;
             if leader.epoch >= known.epoch && ask(&leader, &ledger, known, trims).await.is_err() {
                 link.close().await;
+            }
+            let may_kill =
+                cluster.phase() == Phase::Storm && cluster.plan.faults.contains(&Fault::Kill);
+            if known.trimmed > trimmed && may_kill && chance(300) {
+                note(format_args!("== kills {} right after its answer", leader.node.name()));
+                leader.node.kill();
+            }
+            if known.trimmed > trimmed {
+                // As in Kafka, a trim does not wait for eligible replicas that are away.
+                let after = Leader::find(&cluster, &client, &link, &ledger, partition).await;
+                if !leader.has_min_isr || after.is_ok_and(|after| !after.has_min_isr) {
+                    known.trimmed = trimmed;
+                }
             }
         }
     };
@@ -132,7 +157,7 @@ async fn ask(
     raise("start after a trim", &mut { known.trimmed }, known.start);
     raise("last stable offset", &mut known.stable, leader.list(LATEST, 1).await?);
     raise("high watermark", &mut known.end, leader.list(LATEST, 0).await?);
-    if trims && known.start < known.end && chance(150) {
+    if trims && known.start < known.end && chance(300) {
         let offset = between(known.start as u64, (known.start + known.end) as u64 / 2) as i64;
         let mut tried = ledger.trims.take();
         tried.entry(leader.partition).and_modify(|it| *it = offset.max(*it)).or_insert(offset);

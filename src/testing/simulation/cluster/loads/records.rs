@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::{join, join3, join4};
+use futures_util::future::{join, join_all, join3, join4};
 use klog_client::{Compression, ConsumeError, Producer, ProducerConfig};
+use tokio::time::sleep;
 
 use super::{COMPACTED, Ledger, Setup, Topic, admin, keep_running, offsets, start_client};
 use crate::cluster::Invariant;
 use crate::cluster::state::{Cluster, Connected, text};
-use crate::machine::{between, chance, note, pause, pick, reached, seed, spawn};
+use crate::machine::{between, chance, network, note, pause, pick, reached, seed, spawn};
 
 pub(super) fn producer_config(client: &Connected) -> ProducerConfig {
     use Compression::{Gzip, Lz4, Snappy, Zstd};
@@ -171,20 +172,31 @@ async fn with_trims(setup: Setup, topic: Topic) {
 
 /// No later record hides what a follower has missed during a change of its leader's epoch.
 pub(super) async fn idle(setup: Setup) {
-    let ledger = setup.ledger(Topic::new("idle", 8)).await;
+    let ledger = setup.ledger(Topic::new("idle", 10)).await;
     let cluster = &setup.finish(&[]);
     let written = ledger.clone();
     let program = |cluster: Rc<Cluster>, client: Connected| async move {
         let producer = Producer::new(&client, producer_config(&client));
         for partition in 0..written.topic.partitions {
-            pause(500, cluster.plan.storm_ms / 4).await;
-            let (id, record) = written.record(partition, 0, None);
-            let write = async {
-                pause(0, 40).await;
+            pause(500, cluster.plan.storm_ms / 10).await;
+            // The leader stays, and gets a new epoch when a replica goes.
+            let Ok(kept) = admin::add_replica(&cluster, &client, written.name(), partition).await
+            else {
+                continue;
+            };
+            let write_to = async |partition| {
+                let (id, record) = written.record(partition, 0, None);
                 written.delivered(&cluster, id, producer.send_and_wait(record).await)
             };
-            let _ =
-                join(write, admin::reassign(&cluster, &client, written.name(), partition)).await;
+            write_to(partition).await;
+            // Its high watermark travels with the next records of other partitions.
+            let write = async {
+                let delay_ms = network(|network| network.quality.delay_ms);
+                sleep(Duration::from_millis(between(0, 5 * delay_ms))).await;
+                join_all((partition + 1..written.topic.partitions).map(write_to)).await
+            };
+            let remove = admin::assign(&client, written.name(), partition, kept);
+            let _ = join(write, remove).await; // the ledger has the outcome
         }
     };
     start_client(cluster, program).ended().await;

@@ -13,7 +13,7 @@ use klog::replica::{
     Applied, Assignment, FetchPosition, LeaderData, Replica, ReplicaFetch, ReplicationLimits,
 };
 
-use klog::simulation::replication::{TOPIC_ID, partition};
+use klog::simulation::log::{TOPIC_ID, partition};
 
 const NOW: Millis = Millis(1_700_000_000_000);
 const MIN_ISR_1: ReplicationLimits = ReplicationLimits { now_ms: 0, max_lag_ms: 1000, min_isr: 1 };
