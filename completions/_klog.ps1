@@ -52,7 +52,7 @@ Register-ArgumentCompleter -Native -CommandName 'klog' -ScriptBlock {
             [CompletionResult]::new('profiles', 'profiles', [CompletionResultType]::ParameterValue, 'List, create and show profiles, and choose the default')
             [CompletionResult]::new('dump-segment', 'dump-segment', [CompletionResultType]::ParameterValue, 'Show, verify and repair log files; needs no broker')
             [CompletionResult]::new('perf-test', 'perf-test', [CompletionResultType]::ParameterValue, 'Measure throughput and latency of klog or any Kafka cluster')
-            [CompletionResult]::new('simulate', 'simulate', [CompletionResultType]::ParameterValue, 'Simulate faults in klog''s log, replicas and quorum; check invariants')
+            [CompletionResult]::new('simulate', 'simulate', [CompletionResultType]::ParameterValue, 'Run whole clusters through simulated faults, and check klog''s promises')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Explain a command')
             [CompletionResult]::new('man', 'man', [CompletionResultType]::ParameterValue, 'Show the manual page of a command')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Set up the completion of commands, topics and groups in a shell')

@@ -49,7 +49,7 @@ set edit:completion:arg-completer[klog] = {|@words|
             cand profiles 'List, create and show profiles, and choose the default'
             cand dump-segment 'Show, verify and repair log files; needs no broker'
             cand perf-test 'Measure throughput and latency of klog or any Kafka cluster'
-            cand simulate 'Simulate faults in klog''s log, replicas and quorum; check invariants'
+            cand simulate 'Run whole clusters through simulated faults, and check klog''s promises'
             cand help 'Explain a command'
             cand man 'Show the manual page of a command'
             cand completions 'Set up the completion of commands, topics and groups in a shell'
