@@ -115,6 +115,8 @@ pub struct Log {
     start: Offset,
     /// The highest log start offset that the leader epoch checkpoint confirms.
     confirmed_start: Offset,
+    /// The log start offset in the directory's checkpoint.
+    stored_start: Offset,
     end: Offset,
     /// `None`: the end of the log.
     high_watermark: Option<Offset>,

@@ -172,6 +172,17 @@ impl Log {
         self.confirmed_start
     }
 
+    /// Notes the log start offset that the directory's checkpoint has.
+    pub fn set_stored_start(&mut self, start: Offset) {
+        self.stored_start = start;
+    }
+
+    /// The log start offset that a restart would find. Only the checkpoint has one that lies inside
+    /// a segment.
+    pub fn lasting_start(&self) -> Offset {
+        self.stored_start.max(self.first_base()).min(self.start)
+    }
+
     /// Some renamed files are not removed yet.
     pub fn has_pending_deletes(&self) -> bool {
         !self.pending_deletes.is_empty()

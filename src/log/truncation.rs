@@ -243,6 +243,7 @@ impl Log {
         }
         (self.start, self.end, self.recovery_point) = (start, start, start);
         self.confirmed_start = start;
+        self.stored_start = self.stored_start.min(start);
         self.high_watermark = self.high_watermark.map(|_| start);
         self.producers = ProducerStates::default();
         self.unsettled_markers = UnsettledMarkers::none_below(start);

@@ -162,8 +162,7 @@ const _: () = { use klog::schema::limits::{BYTES_PER_STEP, MAX_BRACES, MAX_COMPA
     MAX_IMPORT_DEPTH, MAX_NAME_BYTES, MAX_REASONS, MAX_REQUEST_STEPS, MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES}; };
 const _: () = { use klog::share::{AckRange, AckType, Acquired, DeadLetters, Delivery, DeliveryRules, Demand, LogBatch, ShareKey, ShareState,
     StateRange, StateRecord, StateRecordError, StateUpdate, ack_ranges, stored}; };
-const _: () = { use klog::simulation::{Counts, Finding, Network, NodeId, Quality, Report, Simulation, Subject, Trace, log, raft, remote,
-    replication}; };
+const _: () = { use klog::simulation::{Counts, Finding, Network, NodeId, Quality, Report, Simulation, Subject, Trace, log, raft, remote}; };
 const _: () = { use klog::simulation::log::{FOLDER, Running, StartError, StoredBatch, TOPIC_ID, World, batches, failed, partition, read}; };
 const _: () = { use klog::simulation::log::batches::{Produced, random, transactional}; };
 const _: () = { use klog::simulation::raft::{Invariant, Sabotage, Settings, Violation, World}; };

@@ -167,6 +167,11 @@ fn zombie_that_commits_is_found() {
 }
 
 #[test]
+fn commit_of_a_replaced_member_is_found() {
+    storm(&[Single], &[ClassicGroup], &[PauseClient]).needs(Protection::Zombies, &[OneOwner]);
+}
+
+#[test]
 fn acknowledgement_before_the_share_state_is_found() {
     storm(CLUSTERS, &[ShareGroup], &[Kill, Isolate]).needs(Protection::ShareState, &[NeverBack]);
 }

@@ -64,6 +64,8 @@ pub enum Protection {
     StoredWatermarks,
     /// A fetch with `read_committed` names the aborted transactions.
     AbortedLists,
+    /// A classic group refuses the commits of a member that it has replaced.
+    Zombies,
 }
 
 thread_local! {

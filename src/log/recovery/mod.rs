@@ -109,6 +109,7 @@ impl Log {
             segments: Vec::new(),
             start: recovery.log_start,
             confirmed_start: Offset::ZERO,
+            stored_start: Offset::ZERO,
             end: Offset::ZERO,
             high_watermark: None,
             recovery_point: Offset::ZERO,
@@ -153,6 +154,7 @@ impl Log {
         // Recovery has read the beginning of each leader epoch, and the batches of producers.
         log.segments.iter().rev().skip(1).for_each(|sealed| files.forget(sealed.path()));
         log.confirmed_start = log.start;
+        log.stored_start = log.start;
         log.unsettled_markers = UnsettledMarkers::none_below(log.end);
         log.jitter_ms = log.draw_jitter();
         log.assert_invariants();

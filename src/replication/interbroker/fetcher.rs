@@ -4,7 +4,8 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tokio::sync::mpsc;
+use tokio::sync::oneshot::error::TryRecvError;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
 use super::apply::{Fetched, Outcome, apply_all};
@@ -79,6 +80,9 @@ pub(crate) struct Fetcher {
     /// The partitions whose position may have changed since the last request.
     touched: Touched,
     failures: u32,
+    has_unstored_start: bool,
+    /// Tells of the end of a checkpoint that this fetcher has begun.
+    storing: Option<oneshot::Receiver<()>>,
 }
 
 /// The partitions to look at before the next request. With thousands of them, few have news.
@@ -109,6 +113,8 @@ impl Fetcher {
             session: FetchSession::default(),
             touched: Touched::All,
             failures: 0,
+            has_unstored_start: false,
+            storing: None,
         }
     }
 
@@ -348,24 +354,30 @@ impl Fetcher {
         if let Touched::Some(touched, _) = &mut self.touched {
             touched.extend(outcomes.iter().map(|(key, _)| *key));
         }
-        if !trimmed.is_empty() {
-            self.store_starts(&trimmed).await;
-        }
+        self.has_unstored_start |= trimmed.iter().any(|partition| {
+            let log = partition.log();
+            log.lasting_start() < log.start()
+        });
+        self.store_starts();
         for (key, outcome) in self.flush(outcomes).await {
             self.settle(key, outcome).await;
         }
     }
 
-    /// The next fetch confirms a trim, so a restart must find the new starts. Only the checkpoint has
-    /// one that lies inside a segment.
-    async fn store_starts(&self, trimmed: &[Arc<Partition>]) {
-        let starts_in_segment = |partition: &Arc<Partition>| {
-            let log = partition.log();
-            log.start() > log.first_base()
-        };
-        if trimmed.iter().any(starts_in_segment) {
+    /// A fetch confirms a trim only once the checkpoint has the new start. It is written at once, and
+    /// beside the fetches, because it waits for every disk.
+    fn store_starts(&mut self) {
+        if self.storing.take_if(|done| done.try_recv() != Err(TryRecvError::Empty)).is_some() {
+            self.touched = Touched::All;
+        }
+        if self.storing.is_none() && std::mem::take(&mut self.has_unstored_start) {
+            let (stored, done) = oneshot::channel();
             let partitions = self.context.partitions.clone();
-            self.context.tasks.blocking(move || partitions.checkpoint()).await;
+            drop(self.context.tasks.blocking(move || {
+                partitions.checkpoint();
+                let _ = stored.send(()); // the fetcher may have ended
+            }));
+            self.storing = Some(done);
         }
     }
 

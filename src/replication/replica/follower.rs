@@ -65,9 +65,9 @@ impl Replica {
             // DeleteRecords waits for this start. A replica that knows none of the bucket reads the
             // manifest before it leads.
             log_start: if log.bucket_start().is_some() && !Protection::TieredTrims.is_off() {
-                log.first_offset()
+                log.first_offset().min(log.lasting_start())
             } else {
-                log.start()
+                log.lasting_start()
             },
         })
     }

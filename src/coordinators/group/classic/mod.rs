@@ -261,8 +261,10 @@ impl ClassicGroup {
         if by.is_anonymous() {
             return if by.transactional { Ok(()) } else { Err(ErrorCode::UnknownMemberId) };
         }
-        self.check_member(&by.member_id, by.instance_id.as_ref())?;
-        self.check_generation(by.generation)?;
+        if !klog_base::Protection::Zombies.is_off() {
+            self.check_member(&by.member_id, by.instance_id.as_ref())?;
+            self.check_generation(by.generation)?;
+        }
         if self.state == ClassicGroupState::CompletingRebalance && !by.transactional {
             return Err(ErrorCode::RebalanceInProgress);
         }

@@ -24,6 +24,7 @@ impl Partitions {
             dir.begin_checkpoints();
             let here = opened.iter().filter(|partition| partition.is_in(dir));
             let mut points = PartitionOffsets::new();
+            let mut moved = Vec::new();
             for partition in here {
                 let mut log = partition.log();
                 if !partition.is_in(dir) {
@@ -34,7 +35,11 @@ impl Partitions {
                 if !partition.is_damaged() {
                     points.insert(partition.id.clone(), log.recovery_point());
                 }
-                starts.insert(partition.id.clone(), log.confirm_start());
+                let start = log.confirm_start();
+                starts.insert(partition.id.clone(), start);
+                if log.lasting_start() < start {
+                    moved.push((partition, start));
+                }
             }
             let copies = futures.iter().filter(|(_, future)| Arc::ptr_eq(&future.dir, dir));
             let mut stored = Vec::new();
@@ -48,6 +53,9 @@ impl Partitions {
             starts.retain(|_, start| *start > Offset::ZERO);
             match dir.write_checkpoints(&points, &starts) {
                 Ok(()) => {
+                    moved
+                        .iter()
+                        .for_each(|(partition, start)| partition.log().set_stored_start(*start));
                     stored.iter().for_each(|(future, start)| future.start_stored(*start));
                     written.push(dir.clone());
                 }

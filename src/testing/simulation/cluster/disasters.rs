@@ -61,7 +61,7 @@ impl Disaster {
         }
     }
 
-    fn applies(self, cluster: &Cluster) -> bool {
+    pub(super) fn applies(self, cluster: &Cluster) -> bool {
         let shape = cluster.plan.shape;
         let has_three = cluster.members().len() == 3 && cluster.plan.controllers == 3;
         match self {
@@ -75,9 +75,6 @@ impl Disaster {
     }
 
     pub(super) async fn strike(self, cluster: &Rc<Cluster>) {
-        if !self.applies(cluster) {
-            return;
-        }
         note(format_args!("== {self:?}"));
         reached(self.name());
         if self == Disaster::RolledBackLeader {
@@ -103,7 +100,6 @@ impl Disaster {
         for _ in 0..3 {
             write_some(cluster, &ledger).await;
         }
-        ledger.verify(cluster).await;
     }
 }
 
@@ -230,8 +226,7 @@ async fn roll_back_leader(cluster: &Rc<Cluster>) {
         pause(5000, 5000).await;
         drop(down);
         until("the cluster is whole again", PATIENCE, async || check_whole(cluster).await).await;
-        write_some(cluster, &ledger).await;
-        return drop(ledger.verify(cluster).await);
+        return write_some(cluster, &ledger).await;
     }
     drop(down);
     pause(5000, 5000).await;
@@ -251,5 +246,4 @@ async fn roll_back_leader(cluster: &Rc<Cluster>) {
     until("the intact replica leads", PATIENCE, elect).await;
     drop(down);
     until("the cluster is whole again", PATIENCE, async || check_whole(cluster).await).await;
-    ledger.verify(cluster).await;
 }

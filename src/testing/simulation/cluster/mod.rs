@@ -51,8 +51,12 @@ async fn direct(plan: Plan) {
     let loads = cluster.plan.loads.iter().map(|load| load.run(cluster.clone()));
     join(join_all(loads), disturb(&cluster)).await;
     replicas::compare(&cluster).await;
-    if let Some(disaster) = cluster.plan.disaster {
+    if let Some(disaster) = cluster.plan.disaster.filter(|it| it.applies(&cluster)) {
         disaster.strike(&cluster).await;
+        let ledgers = cluster.ledgers.borrow().clone();
+        for ledger in ledgers {
+            ledger.verify(&cluster).await;
+        }
         replicas::compare(&cluster).await;
     }
     cluster.stop_all().await;
@@ -99,5 +103,6 @@ async fn disturb(cluster: &Rc<Cluster>) {
     faults::calm(cluster).await;
     health::until_whole(cluster).await;
     cluster.until_progress("after all faults have healed", health::PATIENCE).await;
+    cluster.damaged.take();
     cluster.enter(Phase::Drain);
 }

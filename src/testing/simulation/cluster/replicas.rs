@@ -12,7 +12,7 @@ use klog_record::{Batch, MAX_DECOMPRESSED_BYTES, records, split_batches};
 
 use super::Invariant;
 use super::health::{PATIENCE, until_whole};
-use super::loads::COMPACTED;
+use super::loads::{COMPACTED, Ledger};
 use super::node::Node;
 use super::settings::DATA;
 use super::state::{Cluster, text, until};
@@ -55,9 +55,10 @@ pub(super) fn check_segments(node: &Node) -> Result<(), String> {
     logs.try_for_each(|it| batches(node, it.topic.as_str(), it.partition.get()).map(drop))
 }
 
-/// The offset of the newest record of each key, unless that is a tombstone.
+/// The offset of the newest record of each key outside transactions, unless that is a tombstone.
 fn newest_values(batches: &BTreeMap<i64, Batch>) -> BTreeMap<Option<Bytes>, i64> {
-    let all = batches.values().filter_map(|batch| records(batch, MAX_DECOMPRESSED_BYTES).ok());
+    let plain = batches.values().filter(|batch| !batch.header().is_transactional());
+    let all = plain.filter_map(|batch| records(batch, MAX_DECOMPRESSED_BYTES).ok());
     let mut newest = BTreeMap::new();
     for record in all.flatten().flatten() {
         match record.value {
@@ -101,12 +102,16 @@ fn compare_batches(
     let (first_id, first) = &replicas[0];
     for (id, other) in &replicas[1..] {
         let place = format!("{topic}-{partition} on the nodes {first_id} and {id}");
-        if topic == COMPACTED && newest_values(first) != newest_values(other) {
-            return Err(format!("{place} has different newest values"));
-        }
         // Each replica cleans by itself.
         if topic == COMPACTED || topic.starts_with("__") {
+            if newest_values(first) != newest_values(other) {
+                return Err(format!("{place} has different newest values"));
+            }
             continue;
+        }
+        let is_complete = |it: &Rc<Ledger>| it.name().as_str() == topic && it.is_complete();
+        if cluster.ledgers.borrow().iter().any(is_complete) && !first.keys().eq(other.keys()) {
+            return Err(format!("{place} has different batches"));
         }
         let starts = first.keys().next().zip(other.keys().next());
         let Some(start) = starts.map(|(one, other)| *one.max(other)) else { continue };
@@ -129,8 +134,12 @@ async fn compare_watermarks(
     description: &PartitionDescription,
 ) -> Result<(), String> {
     let partition = description.partition;
+    let mut first_end = None;
     for id in description.replicas.iter().filter(|_| !topic.as_str().starts_with("__")) {
         let end = admin.end_of_replica(*id, topic, partition).await.map_err(text)?;
+        if *first_end.get_or_insert(end) != end {
+            return Err(format!("the replicas of {topic}-{partition} have different ends"));
+        }
         let start = admin.start_of_replica(*id, topic, partition).await.map_err(text)?;
         if start < end {
             let read = admin.batches_of_replica(*id, topic, partition, end - 1).await;

@@ -9,12 +9,17 @@ use std::time::Duration;
 use klog_client::{Admin, Client, ClientConfig};
 use tokio::time::sleep;
 
+use super::loads::Ledger;
 use super::node::Node;
 use super::settings::address;
 use super::{Invariant, Plan};
-use crate::machine::{Bucket, Machine, between, network, note, now_ms, pick};
+use crate::machine::{Bucket, Machine, Process, between, network, note, now_ms, pick};
 
 const POLL: Duration = Duration::from_millis(250);
+/// A packet arrives within this time after its link has healed.
+const LATE_MS: i64 = 5000;
+/// The largest error of a clock. A broker refuses records that are over an hour ahead.
+pub(super) const MAX_STEP_MS: i64 = 3_000_000;
 const MAX_NODES: usize = 5;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -35,11 +40,16 @@ pub(super) struct Cluster {
     pub bucket: Bucket,
     /// The node that may lack data. It is the only one until the cluster is whole again.
     pub damaged: RefCell<Option<Rc<Node>>>,
-    /// A request may take effect after its client has sent it again, or has given up.
-    pub has_late_requests: Cell<bool>,
     pub has_stepped_clocks: Cell<bool>,
     /// The faults that have not healed yet.
     pub open_faults: Cell<usize>,
+    /// The clients that a fault may kill or pause.
+    pub programs: RefCell<Vec<Rc<Process>>>,
+    /// The histories of all topics.
+    pub ledgers: RefCell<Vec<Rc<Ledger>>>,
+    /// The number of [`Delaying`]s.
+    delays: Cell<usize>,
+    timely_from_ms: Cell<i64>,
     phase: Cell<Phase>,
     /// The time of the last success of each kind of work.
     successes: RefCell<BTreeMap<String, i64>>,
@@ -64,7 +74,10 @@ impl Cluster {
             clients: Machine::new("client", [10, 0, 1, 1], 0),
             bucket: Bucket::install(),
             damaged: RefCell::default(),
-            has_late_requests: Cell::new(false),
+            programs: RefCell::default(),
+            ledgers: RefCell::default(),
+            delays: Cell::new(0),
+            timely_from_ms: Cell::new(0),
             has_stepped_clocks: Cell::new(false),
             open_faults: Cell::new(0),
             phase: Cell::new(Phase::Start),
@@ -100,6 +113,17 @@ impl Cluster {
 
     pub(super) fn is_draining(&self) -> bool {
         self.phase() == Phase::Drain
+    }
+
+    /// Whether no request has been held up lately. Otherwise one may take effect after its client has
+    /// sent it again, and a coordinator that is cut off may still answer.
+    pub(super) fn is_timely(&self) -> bool {
+        self.delays.get() == 0 && now_ms() >= self.timely_from_ms.get()
+    }
+
+    pub(super) fn delaying(self: &Rc<Cluster>) -> Delaying {
+        self.delays.update(|count| count + 1);
+        Delaying(self.clone())
     }
 
     /// Requires progress of this work from now on.
@@ -168,6 +192,16 @@ impl Cluster {
                 Err(_) => sleep(POLL).await,
             }
         }
+    }
+}
+
+/// A fault that may hold up requests, until this value is dropped.
+pub(super) struct Delaying(Rc<Cluster>);
+
+impl Drop for Delaying {
+    fn drop(&mut self) {
+        self.0.delays.update(|count| count - 1);
+        self.0.timely_from_ms.set(now_ms() + LATE_MS);
     }
 }
 

@@ -10,7 +10,7 @@ use klog_os::Os;
 use klog_os::host::{BoxedFuture, Host, HostListener, HostSocket, Place};
 
 use super::scheduler::ProcessEnded;
-use super::{Process, network, socket, this_run};
+use super::{Process, network, reached, socket, this_run};
 
 /// The process whose turn it is.
 pub(super) struct CurrentProcess;
@@ -57,6 +57,7 @@ unsafe impl Host for CurrentProcess {
     }
 
     fn exit(&self) -> ! {
+        reached("stops at once");
         process().kill();
         resume_unwind(Box::new(ProcessEnded))
     }

@@ -214,6 +214,7 @@ impl Scheduler {
         let blocked = task.blocked.take();
         let was_blocked = blocked.is_some();
         let mut turn = blocked.unwrap_or_else(|| self.new_turn(task));
+        let was_alive = !task.process.has_ended();
         self.is_futile.set(false);
         self.current.replace(Some(task.clone()));
         let result = turn.resume(Resume::GoOn);
@@ -222,7 +223,7 @@ impl Scheduler {
         if was_blocked && !self.is_futile.get() {
             self.wake_all(task.process.lock_waiters.take());
         }
-        if let Some(panic) = take_panic().filter(|_| !task.process.has_ended()) {
+        if let Some(panic) = take_panic().filter(|_| was_alive) {
             this_run().journal.panicked(panic);
         }
         let CoroutineResult::Return(future) = result else {

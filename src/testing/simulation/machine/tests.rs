@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klog_os::event_loops::Seat;
 use klog_os::sync::Mutex;
+use klog_os::thread::exit_with_error;
 use klog_os::{ListeningSocket, Os, Socket};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::time::{sleep, timeout};
@@ -110,5 +111,8 @@ fn panic_and_busy_loop_of_a_process_are_findings() {
         run(1, Trace::default(), &[], director).finding.unwrap().invariant
     };
     assert_eq!(invariant(|| Rng::new(1).pick(&[])), "NoPanic");
+    let ends_after_panic =
+        || std::panic::catch_unwind(|| Rng::new(1).pick(&[])).unwrap_or_else(|_| exit_with_error());
+    assert_eq!(invariant(ends_after_panic), "NoPanic");
     assert_eq!(invariant(|| true), "NoBusyLoop");
 }

@@ -42,6 +42,7 @@ pub(in crate::cluster) async fn calm(cluster: &Rc<Cluster>) {
     };
     note(format_args!("== {} stays {lasting:?}", node.name()));
     reached("calms with a broken node");
+    let _delaying = (lasting != Lasting::Killed).then(|| cluster.delaying());
     let down = (lasting == Lasting::Killed).then(|| node.kill());
     let is_cut_off = matches!(lasting, Lasting::Silent | Lasting::Isolated);
     let mut cuts = if is_cut_off { Cuts::around(cluster, &node) } else { Cuts::default() };

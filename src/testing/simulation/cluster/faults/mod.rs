@@ -73,8 +73,9 @@ macro_rules! faults {
 faults! {
     Kill, "kills", Plain, processes::kill;
     KillAll, "kills of all nodes", Plain, processes::kill_all;
-    /// Clients are killed too.
-    KillClient, "kills beside clients", Delays, processes::kill;
+    KillClient, "killed clients", Plain, processes::kill_client;
+    /// A client stops for longer than its session, as in a collection of garbage.
+    PauseClient, "paused clients", Delays, processes::pause_client;
     RollingRestart, "rolling restarts", Plain, processes::restart_all;
     /// SIGSTOP
     Pause, "pauses", Delays, processes::stop_for_a_while;
@@ -142,6 +143,9 @@ impl Fault {
         let is_controller = plan.is_controller(node.index);
         match self {
             Fault::FlushedPowerCut => plan.flushes,
+            Fault::LateEnd => {
+                [Load::Transactions, Load::Copies].iter().any(|it| plan.loads.contains(it))
+            }
             Fault::BadBucket | Fault::WrongBucket => plan.loads.contains(&Load::Tiered),
             Fault::EmptyDrives | Fault::Unmounted | Fault::RemovedFolder | Fault::ForeignDrives => {
                 !is_founder
@@ -176,9 +180,7 @@ pub(super) async fn storm(cluster: &Rc<Cluster>) {
         }
         note(format_args!("== {fault:?} at {}", node.name()));
         reached(fault.name());
-        if fault.delays() {
-            cluster.has_late_requests.set(true);
-        }
+        let delaying = fault.delays().then(|| cluster.delaying());
         let caused = fault.cause(cluster.clone(), node.clone());
         if fault.kind() == Kind::Alone {
             caused.await;
@@ -189,6 +191,7 @@ pub(super) async fn storm(cluster: &Rc<Cluster>) {
         let cluster = cluster.clone();
         spawn(async move {
             caused.await;
+            drop(delaying);
             note(format_args!("== {fault:?} at {} is over", node.name()));
             node.is_being_damaged.update(|is| is && !loses);
             cluster.open_faults.update(|count| count - 1);

@@ -7,8 +7,8 @@ use tokio::time::sleep;
 
 use super::a_while;
 use crate::cluster::node::Node;
-use crate::cluster::state::Cluster;
-use crate::machine::{chance, note, pause, pick};
+use crate::cluster::state::{Cluster, MAX_STEP_MS};
+use crate::machine::{Process, chance, note, pause, pick};
 
 /// Sometimes kills a node of a cluster that is still forming.
 pub(in crate::cluster) async fn interrupt_start(cluster: &Cluster) {
@@ -23,6 +23,25 @@ pub(in crate::cluster) async fn interrupt_start(cluster: &Cluster) {
 pub(super) async fn kill(_: &Cluster, node: &Rc<Node>) {
     let _down = node.kill();
     a_while().await;
+}
+
+/// A program that is started again after its end.
+fn any_client(cluster: &Cluster) -> Option<Rc<Process>> {
+    let mut programs = cluster.programs.borrow_mut();
+    programs.retain(|process| !process.has_ended());
+    (!programs.is_empty()).then(|| pick(&programs))
+}
+
+pub(super) async fn kill_client(cluster: &Cluster, _: &Rc<Node>) {
+    any_client(cluster).inspect(|process| process.kill());
+}
+
+pub(super) async fn pause_client(cluster: &Cluster, _: &Rc<Node>) {
+    if let Some(process) = any_client(cluster) {
+        process.pause();
+        pause(5000, 20_000).await;
+        process.resume();
+    }
 }
 
 pub(super) async fn kill_all(cluster: &Cluster, _: &Rc<Node>) {
@@ -65,8 +84,7 @@ pub(super) async fn starve(_: &Cluster, node: &Rc<Node>) {
 }
 
 pub(super) async fn step_clock(cluster: &Cluster, node: &Rc<Node>) {
-    // A broker refuses records that are over an hour ahead of its clock.
-    let offset_ms = pick(&[-3_000_000, -5000, 5000, 3_000_000]);
+    let offset_ms = pick(&[-MAX_STEP_MS, -5000, 5000, MAX_STEP_MS]);
     cluster.has_stepped_clocks.set(true);
     node.machine.step_clock(cluster.clients.now().0 + offset_ms - node.machine.now().0);
 }

@@ -9,7 +9,7 @@ use klog_client::{
 
 use super::{Setup, Topic};
 use crate::cluster::Invariant;
-use crate::cluster::health::PATIENCE;
+use crate::cluster::health::{PATIENCE, check_whole};
 use crate::cluster::settings::DATA;
 use crate::cluster::state::{Cluster, Connected, text, until};
 use crate::machine::{between, chance, note, pause, pick, reached};
@@ -56,14 +56,15 @@ impl Operator {
         let expected = self.topics.get_mut(&name).expect("the name is from this map");
         match between(0, 3) {
             0 => {
+                // The trash keeps only the replicas that are in sync, and forgets the eligible ones.
+                let undeletes = chance(400) && check_whole(&self.cluster).await.is_ok();
                 expected.exists = None;
                 only(admin.delete_topics(&names).await)?;
                 expected.exists = Some(false);
-                if chance(400) {
+                if undeletes {
                     expected.exists = None;
                     admin.undelete_topic(&name, expected.id, false).await.map_err(text)?;
-                    let may_vanish = self.cluster.has_late_requests.get();
-                    expected.exists = (!may_vanish).then_some(true);
+                    expected.exists = self.cluster.is_timely().then_some(true);
                 }
             }
             1 if expected.partitions < 3 => {
@@ -77,7 +78,9 @@ impl Operator {
                 let change = ConfigChange { name: COUNTER.into(), op: ConfigOp::Set, value };
                 let changes = [(ConfigResource::Topic(name.to_string()), vec![change])];
                 only(admin.alter_configs(&changes, false).await)?;
-                expected.count = count;
+                if self.cluster.is_timely() {
+                    expected.count = count;
+                }
             }
         }
         Ok(())
@@ -105,7 +108,7 @@ impl Operator {
                     configs.into_iter().find(|it| it.name == COUNTER).and_then(|it| it.value);
                 let count = count.and_then(|it| it.parse().ok()).unwrap_or(0);
                 holds &= topic.partitions.len() >= expected.partitions;
-                holds &= count >= expected.count || self.cluster.has_late_requests.get();
+                holds &= count >= expected.count;
             }
             let detail = || format!("{name} should be {expected:?}, and is {topic:?}");
             Invariant::OneCluster.check(holds, detail);

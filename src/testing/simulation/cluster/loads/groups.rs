@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use klog_client::{
-    Assignor, CommittedOffset, ConsumerConfig, GroupConsumer, GroupEvent, GroupProtocol, Isolation,
-    OffsetSpec, Subscription,
+    Assignor, CommittedOffset, ConsumerConfig, GroupConsumer, GroupEvent, GroupMetadata,
+    GroupProtocol, Isolation, OffsetSpec, Subscription,
 };
 
 use super::ledger::RecordId;
@@ -40,7 +40,7 @@ struct Group {
     assignor: Assignor,
     /// The member that has committed for a partition in a generation.
     owners: RefCell<BTreeMap<(i32, i32), String>>,
-    /// The acknowledged commits of each partition, with their times.
+    /// The acknowledged commits of each partition that no late request can undo, with their times.
     commits: RefCell<BTreeMap<i32, Vec<(i64, i64)>>>,
     processed: RefCell<BTreeSet<RecordId>>,
 }
@@ -53,19 +53,26 @@ impl Group {
     /// Checks the offset at which a member continues. It cannot have asked before `since_ms`.
     fn assigned(&self, cluster: &Cluster, partition: i32, offset: i64, since_ms: i64) {
         reached("assignments");
-        let commits = self.commits.borrow();
-        let earlier = commits.get(&partition).into_iter().flatten().filter(|it| it.1 < since_ms);
+        let mut commits = self.commits.borrow_mut();
+        let commits = commits.entry(partition).or_default();
+        let earlier = commits.iter().filter(|(_, at_ms)| *at_ms < since_ms);
         let least = earlier.map(|(offset, _)| *offset).max().unwrap_or(0);
-        Invariant::NeverBack.check(offset >= least || cluster.has_late_requests.get(), || {
+        Invariant::NeverBack.check(offset >= least || !cluster.is_timely(), || {
             format!(
                 "{} has committed {least} in partition {partition}, and got {offset}",
                 self.name
             )
         });
+        // The member will commit from here on.
+        commits.retain(|(committed, _)| *committed <= offset);
     }
 
-    fn committed(&self, member: &str, generation: i32, partition: i32, offset: i64) {
-        self.commits.borrow_mut().entry(partition).or_default().push((offset, now_ms()));
+    fn committed(&self, cluster: &Cluster, by: &GroupMetadata, partition: i32, offset: i64) {
+        if cluster.is_timely() {
+            self.commits.borrow_mut().entry(partition).or_default().push((offset, now_ms()));
+        }
+        let generation = by.generation;
+        let member = by.member_id.as_str();
         let other = self.owners.borrow_mut().insert((generation, partition), member.to_owned());
         // An empty group that changes its protocol begins again.
         let is_mixed = (1..1000).contains(&self.classic);
@@ -110,11 +117,18 @@ async fn be_member(cluster: Rc<Cluster>, client: Connected, group: Rc<Group>, is
             }
             pause(0, 400).await;
             ends.iter().for_each(|(at, end)| member.store(topic, *at, CommittedOffset::at(*end)));
+            let newest = group.owners.borrow().last_key_value().map_or(0, |((at, _), _)| *at);
             if member.commit().await.is_ok() && member.group_metadata() == before {
+                // Only a classic group has one generation for all members.
+                let is_zombie =
+                    group.classic == 1000 && before.generation < newest && !ends.is_empty();
+                Invariant::OneOwner.check(!is_zombie, || {
+                    format!("{before:?} has committed after generation {newest} did")
+                });
                 reached("commits");
                 cluster.succeeded(&group.work());
                 for (partition, end) in ends {
-                    group.committed(&before.member_id, before.generation, partition, end);
+                    group.committed(&cluster, &before, partition, end);
                 }
             }
         }

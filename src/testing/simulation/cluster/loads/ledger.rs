@@ -17,7 +17,7 @@ use super::Topic;
 use crate::cluster::Invariant;
 use crate::cluster::health::PATIENCE;
 use crate::cluster::replicas::copies_of;
-use crate::cluster::state::{Cluster, text, until};
+use crate::cluster::state::{Cluster, MAX_STEP_MS, text, until};
 use crate::machine::{between, chance, note, reached};
 
 /// The header with a record's number in its ledger.
@@ -73,7 +73,9 @@ pub(in crate::cluster) struct Ledger {
 impl Ledger {
     pub(in crate::cluster) async fn create(cluster: &Rc<Cluster>, topic: Topic) -> Rc<Ledger> {
         topic.create(cluster).await;
-        Ledger::of(topic)
+        let ledger = Ledger::of(topic);
+        cluster.ledgers.borrow_mut().push(ledger.clone());
+        ledger
     }
 
     pub(in crate::cluster) fn of(topic: Topic) -> Rc<Ledger> {
@@ -86,7 +88,7 @@ impl Ledger {
         })
     }
 
-    pub(super) fn name(&self) -> &TopicName {
+    pub(in crate::cluster) fn name(&self) -> &TopicName {
         &self.topic.name
     }
 
@@ -107,7 +109,7 @@ impl Ledger {
     }
 
     /// Whether the topic keeps all its records.
-    fn is_complete(&self) -> bool {
+    pub(in crate::cluster) fn is_complete(&self) -> bool {
         !self.is_compacted() && self.retention_ms().is_none()
     }
 
@@ -311,7 +313,7 @@ impl Ledger {
         for (id, record) in sent.iter().enumerate() {
             if (record.must_stay() || record.is_acknowledged && record.transaction.is_none())
                 && !present.contains(&id)
-                && !self.may_be_deleted(cluster, record, &starts, &records)
+                && !self.may_be_deleted(cluster, id, &starts, &records)
             {
                 let invariant = match record.transaction {
                     Some(_) => Invariant::TransactionsWhole,
@@ -334,28 +336,30 @@ impl Ledger {
     fn may_be_deleted(
         &self,
         cluster: &Cluster,
-        record: &Sent,
+        id: RecordId,
         starts: &[i64],
         present: &[ConsumedRecord],
     ) -> bool {
+        let sent = self.sent.borrow();
+        let record = &sent[id];
         let Some(offset) = record.offset else { return !self.is_complete() };
         if self.is_compacted() {
             reached("cleaned records");
             let newest = present.iter().rfind(|it| it.key == record.key).map(|it| it.offset);
-            let is_later_tombstone = |it: &Sent| {
+            let is_later_tombstone = |(other, it): (RecordId, &Sent)| {
+                let may_be_later = other >= id || it.writer != record.writer;
                 it.key == record.key
                     && it.value.is_none()
-                    && it.offset.is_none_or(|at| at >= offset)
+                    && it.offset.map_or(may_be_later, |at| at >= offset)
             };
             return match newest {
                 Some(newest) => newest > offset,
-                None => self.sent.borrow().iter().any(is_later_tombstone),
+                None => sent.iter().enumerate().any(is_later_tombstone),
             };
         }
-        let age_ms = cluster.clients.now().0 - record.timestamp;
-        let has_expired = self
-            .retention_ms()
-            .is_some_and(|retention_ms| age_ms >= retention_ms || cluster.has_stepped_clocks.get());
+        let error_ms = if cluster.has_stepped_clocks.get() { MAX_STEP_MS } else { 0 };
+        let age_ms = cluster.clients.now().0 + error_ms - record.timestamp;
+        let has_expired = self.retention_ms().is_some_and(|retention_ms| age_ms >= retention_ms);
         if has_expired {
             reached("expired records");
         }

@@ -21,10 +21,9 @@ use tokio::time::sleep;
 pub(super) use ledger::Ledger;
 pub(super) use records::write_some;
 
-use super::Fault;
 use super::health::PATIENCE;
-use super::state::{Cluster, Connected, Phase, text, until};
-use crate::machine::{Process, chance, note, pause, pick, reached};
+use super::state::{Cluster, Connected, text, until};
+use crate::machine::{Process, pause, pick};
 
 pub(super) const COMPACTED: &str = "compacted";
 
@@ -173,28 +172,15 @@ impl Topic {
     }
 }
 
-/// Runs a program on the clients' machine, and again after each end, until the phase `Drain`. In a
-/// storm the program may be killed.
+/// Runs a program on the clients' machine, and again after each end, until the phase `Drain`.
 async fn keep_running<F: Future<Output = ()> + 'static>(
     cluster: &Rc<Cluster>,
     program: impl Fn(Rc<Cluster>, Connected) -> F + Clone + 'static,
 ) {
     while !cluster.is_draining() {
         let process = start_client(cluster, program.clone());
-        while !process.has_ended() {
-            tokio::select! {
-                biased;
-                () = process.ended() => {}
-                () = sleep(Duration::from_secs(1)) => {}
-            }
-            let may_kill = cluster.plan.faults.contains(&Fault::KillClient);
-            if may_kill && cluster.phase() == Phase::Storm && chance(80) {
-                pause(0, 500).await;
-                note(format_args!("kills a client"));
-                reached("killed clients");
-                process.kill();
-            }
-        }
+        cluster.programs.borrow_mut().push(process.clone());
+        process.ended().await;
         pause(50, 1500).await;
     }
 }

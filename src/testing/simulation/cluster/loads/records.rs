@@ -165,7 +165,7 @@ async fn with_trims(setup: Setup, topic: Topic) {
     let client = cluster.client().await;
     let tiers = client.admin().list_tier_offsets(&[(ledger.name().clone(), 0)]).await;
     if tiers.is_ok_and(|tiers| tiers.values().any(|(_, uploaded)| uploaded.is_some())) {
-        reached("reads from the bucket");
+        reached("tiered topics with uploads");
     }
     ledger.verify(cluster).await;
 }
