@@ -103,7 +103,7 @@ fn compare_batches(
     for (id, other) in &replicas[1..] {
         let place = format!("{topic}-{partition} on the nodes {first_id} and {id}");
         // Each replica cleans by itself.
-        if topic == COMPACTED || topic.starts_with("__") {
+        if [COMPACTED, "__consumer_offsets", "__transaction_state"].contains(&topic) {
             if newest_values(first) != newest_values(other) {
                 return Err(format!("{place} has different newest values"));
             }

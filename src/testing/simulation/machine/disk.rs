@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use klog_base::Millis;
 use klog_os::event_loops::aside;
+use klog_os::platform::proc_path;
 use klog_os::sim::{Faults, Latency, SimClock, SimDisk};
 use klog_os::thread::{sleep, wait};
 use klog_os::{
@@ -25,7 +26,6 @@ use super::{Machine, START, WallClock, between, chance, seed};
 /// The share of calls after which another thread runs first, in permille.
 const PREEMPTED: u32 = 100;
 const STALL_CHECK: Duration = Duration::from_millis(100);
-const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
 /// The condition of a drive. It outlasts processes and power cuts.
 #[derive(Clone, Copy, Debug, Default)]
@@ -178,7 +178,8 @@ impl Mounts {
         let drives = machine.drives.borrow().clone().into_iter().enumerate();
         let drives = drives.map(|(at, drive)| (format!("/d{at}").into(), mount(drive))).collect();
         let boot_id = format!("{:-<20}{:016}", machine.name, machine.boots.get()).into_bytes();
-        let root = Drive::with_files(&[(BOOT_ID.into(), (boot_id, START))].into(), START);
+        let file = proc_path("sys/kernel/random/boot_id").map(|path| (path, (boot_id, START)));
+        let root = Drive::with_files(&Snapshot::from_iter(file), START);
         Mounts { drives, root: mount(root) }
     }
 

@@ -68,6 +68,8 @@ impl Group {
     }
 
     fn committed(&self, cluster: &Cluster, by: &GroupMetadata, partition: i32, offset: i64) {
+        reached("commits");
+        cluster.succeeded(&self.work());
         if cluster.is_timely() {
             self.commits.borrow_mut().entry(partition).or_default().push((offset, now_ms()));
         }
@@ -116,19 +118,25 @@ async fn be_member(cluster: Rc<Cluster>, client: Connected, group: Rc<Group>, is
                 continue;
             }
             pause(0, 400).await;
-            ends.iter().for_each(|(at, end)| member.store(topic, *at, CommittedOffset::at(*end)));
+            let mark = format!("{} {}", before.member_id, before.generation);
+            for (partition, end) in &ends {
+                let next = CommittedOffset { metadata: mark.clone(), ..CommittedOffset::at(*end) };
+                member.store(topic, *partition, next);
+            }
             let newest = group.owners.borrow().last_key_value().map_or(0, |((at, _), _)| *at);
-            if member.commit().await.is_ok() && member.group_metadata() == before {
-                // Only a classic group has one generation for all members.
-                let is_zombie =
-                    group.classic == 1000 && before.generation < newest && !ends.is_empty();
-                Invariant::OneOwner.check(!is_zombie, || {
-                    format!("{before:?} has committed after generation {newest} did")
-                });
-                reached("commits");
-                cluster.succeeded(&group.work());
-                for (partition, end) in ends {
-                    group.committed(&cluster, &before, partition, end);
+            if member.commit().await.is_err() || member.group_metadata() != before {
+                continue;
+            }
+            // A member that has lost its partitions commits nothing, and reports no error.
+            let listed = client.admin().list_group_offsets(&[group.name.to_owned()], false).await;
+            let stored = listed.into_iter().flat_map(|(_, offsets)| offsets).flatten();
+            for ((_, partition), stored) in stored.filter(|(_, it)| it.metadata == mark) {
+                if ends.get(&partition) == Some(&stored.offset) {
+                    // Only a classic group has one generation for all members.
+                    let is_zombie = group.classic == 1000 && before.generation < newest;
+                    let detail = || format!("{mark} has committed after generation {newest} did");
+                    Invariant::OneOwner.check(!is_zombie, detail);
+                    group.committed(&cluster, &before, partition, stored.offset);
                 }
             }
         }
