@@ -47,6 +47,7 @@ const COUNTED: &[&str] = &[
     "expired records",
     "tiered topics with uploads",
     "changes of topics",
+    "changes of settings",
     "reassignments",
     "pipelined requests",
     "scrapes",

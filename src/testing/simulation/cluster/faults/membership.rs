@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::a_while;
 use super::drives::{back_up, restore, take_down};
 use super::network::Cuts;
-use crate::cluster::health::{PATIENCE, check_whole, until_whole};
+use crate::cluster::health::{PATIENCE, until_whole};
 use crate::cluster::node::Node;
 use crate::cluster::state::{Cluster, text, until};
 use crate::cluster::{Invariant, Shape};
@@ -85,7 +85,7 @@ pub(super) async fn swap_drives(cluster: &Rc<Cluster>, one: &Rc<Node>) {
     cluster.damaged.take();
     swap().await;
     pause(15_000, 15_000).await;
-    if check_whole(cluster).await.is_err() {
+    if timeout(Duration::from_secs(20), until_whole(cluster)).await.is_err() {
         swap().await;
     }
     until_whole(cluster).await;

@@ -150,7 +150,8 @@ impl Fault {
             Fault::EmptyDrives | Fault::Unmounted | Fault::RemovedFolder | Fault::ForeignDrives => {
                 !is_founder
             }
-            Fault::EmptyFounder => is_founder,
+            // Among four controllers it may be the observer, which no leader calls.
+            Fault::EmptyFounder => is_founder && cluster.members().len() % 2 == 1,
             Fault::OtherVoters => {
                 is_controller && matches!(plan.shape, Shape::Voters | Shape::Separate)
             }

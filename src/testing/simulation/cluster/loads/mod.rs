@@ -3,6 +3,7 @@
 
 mod admin;
 mod groups;
+mod housekeeping;
 mod ledger;
 mod monitor;
 mod offsets;
@@ -48,6 +49,8 @@ pub enum Load {
     Idle,
     /// Changes of topics and configs, reassignments and elections.
     Admin,
+    /// Changes of quotas, users, the brokers' settings and a group's offsets.
+    Housekeeping,
     /// Requests that do not wait for the responses to earlier ones.
     Pipelining,
     /// Scrapes of the metrics, and the questions of the operator's tools.
@@ -55,7 +58,7 @@ pub enum Load {
 }
 
 impl Load {
-    pub const ALL: [Load; 13] = [
+    pub const ALL: [Load; 14] = [
         Load::Records,
         Load::Transactions,
         Load::Copies,
@@ -67,6 +70,7 @@ impl Load {
         Load::Tiered,
         Load::Idle,
         Load::Admin,
+        Load::Housekeeping,
         Load::Pipelining,
         Load::Monitoring,
     ];
@@ -88,6 +92,7 @@ impl Load {
             Load::Tiered => Box::pin(records::tiered(setup)),
             Load::Idle => Box::pin(records::idle(setup)),
             Load::Admin => Box::pin(admin::run(setup)),
+            Load::Housekeeping => Box::pin(housekeeping::run(setup)),
             Load::Pipelining => Box::pin(pipelining::run(setup)),
             Load::Monitoring => Box::pin(monitor::run(setup)),
         }

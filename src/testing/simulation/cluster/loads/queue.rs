@@ -14,7 +14,7 @@ use super::{Ledger, Setup, Topic, keep_running, start_client};
 use crate::cluster::Invariant;
 use crate::cluster::health::PATIENCE;
 use crate::cluster::state::{Cluster, Connected, text, until};
-use crate::machine::{chance, note, pause, pick, reached};
+use crate::machine::{chance, note, now_ms, pause, pick, reached};
 
 const GROUP: &str = "workers";
 const WORK: &str = "acknowledgements of the share group";
@@ -22,8 +22,9 @@ const WORK: &str = "acknowledgements of the share group";
 struct Queue {
     ledger: Rc<Ledger>,
     delivered: RefCell<BTreeSet<RecordId>>,
-    /// The records whose acceptance or rejection a broker has confirmed.
-    finished: RefCell<BTreeSet<RecordId>>,
+    /// When a broker first confirmed that a record is accepted or rejected. As in Kafka, it also
+    /// confirms a late acknowledgement of a record that the group has left behind.
+    finished_ms: RefCell<BTreeMap<RecordId, i64>>,
 }
 
 async fn work(cluster: Rc<Cluster>, client: Connected, queue: Rc<Queue>, is_last: bool) {
@@ -34,6 +35,7 @@ async fn work(cluster: Rc<Cluster>, client: Connected, queue: Rc<Queue>, is_last
     let mut member =
         ShareConsumer::subscribe(&client, GROUP, &[queue.ledger.name().clone()], config);
     while is_last || !cluster.is_draining() && !chance(10) {
+        let asked_ms = now_ms();
         let records = match member.poll(Duration::from_secs(1)).await {
             Ok(records) => records,
             Err(error) => return note(format_args!("a worker ends: {}", text(error))),
@@ -41,6 +43,9 @@ async fn work(cluster: Rc<Cluster>, client: Connected, queue: Rc<Queue>, is_last
         let mut finished = Vec::new();
         for record in &records {
             let id = queue.ledger.seen(&record.record);
+            let was_finished = queue.finished_ms.borrow().get(&id).is_some_and(|at| *at < asked_ms);
+            let detail = || format!("the share group has got its finished record {id} again");
+            Invariant::NeverBack.check(!was_finished, detail);
             if !queue.delivered.borrow_mut().insert(id) {
                 reached("redeliveries");
             }
@@ -53,8 +58,7 @@ async fn work(cluster: Rc<Cluster>, client: Connected, queue: Rc<Queue>, is_last
             for id in finished {
                 reached("accepted records");
                 cluster.succeeded(WORK);
-                let detail = || format!("the share group has finished record {id} twice");
-                Invariant::NeverBack.check(queue.finished.borrow_mut().insert(id), detail);
+                queue.finished_ms.borrow_mut().entry(id).or_insert_with(now_ms);
             }
         }
     }
@@ -70,7 +74,7 @@ pub(super) async fn run(setup: Setup) {
     };
     until("the share group begins at offset 0", PATIENCE, begin).await;
     let queue =
-        Rc::new(Queue { ledger, delivered: RefCell::default(), finished: RefCell::default() });
+        Rc::new(Queue { ledger, delivered: RefCell::default(), finished_ms: RefCell::default() });
     let cluster = &setup.finish(&[WORK]);
     let worker = |is_last| {
         let queue = queue.clone();
